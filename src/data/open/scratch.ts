@@ -19,14 +19,14 @@ export type ScratchFiles = {
 
 const all = { recursive: true, force: true, maxRetries: 3 } as const;
 
-/** `directory`: a folder for them, which may not exist yet. */
-export function openScratchFiles(directory = tmpdir()): ScratchFiles {
+/** `given`: a folder for them, which may not exist yet. Browsers have no temporary folder, so the first file looks for it. */
+export function openScratchFiles(given?: string): ScratchFiles {
   const files = new Map<string, FileHandle>();
   let folder: Promise<string> | undefined;
   let made: string | undefined;
   let count = 0;
   const atExit = () => made !== undefined && rmSync(made, all);
-  const makeFolder = async () => {
+  const makeFolder = async (directory: string) => {
     await mkdir(directory, { recursive: true });
     made = await makeOwnFolder(join(resolve(directory), 'perpetuum-data-'));
     process.once('exit', atExit);
@@ -34,8 +34,9 @@ export function openScratchFiles(directory = tmpdir()): ScratchFiles {
   };
   return {
     async create() {
+      const directory = given ?? tmpdir();
       try {
-        folder ??= makeFolder();
+        folder ??= makeFolder(directory);
         const place = join(await folder, String(count++));
         const file = await open(place, 'wx+', 0o600);
         files.set(place, file);
