@@ -45,7 +45,7 @@ test('a forest that is asked to end: saved before it is judged, then with its sc
     let first: Card | undefined;
     const done = await trained([...forest, '--out', out], (event, ask) => {
       if (event.kind === 'progress') assert.is(ask?.('SIGTERM'), undefined);
-      if (event.kind === 'saved') first ??= cardIn(event.out!);
+      if (event.kind === 'saved') first ??= cardIn(event.out);
     });
     assert.is(done.stoppedEarly, 'SIGTERM');
     assert.is(first?.training['stoppedEarly'], 'SIGTERM');
