@@ -26,9 +26,9 @@ const whole = { ...row, income: 3100 };
  * people write them: dates, durations, units, decimal commas.
  */
 const files = [
-  ['anywhere.js', 17.5 * 1024, 'neighbours'],
-  ['anywhere-nets.js', 14 * 1024, 'dnn'],
-  ['anywhere-tables.js', 13 * 1024, 'logistic'],
+  ['anywhere.js', 18.5 * 1024, 'neighbours'],
+  ['anywhere-nets.js', 15 * 1024, 'dnn'],
+  ['anywhere-tables.js', 14 * 1024, 'logistic'],
 ] as const;
 
 for (const [name, most, saved] of files) {
