@@ -212,6 +212,23 @@ async function check(own: Case, place: Place): Promise<void> {
 const reason = whyNoOwnMachine();
 if (reason !== undefined) process.stdout.write(`SKIPPED cut links and full disks: ${reason}\n`);
 
+/** Faults that run at once. A training mostly waits for its fault to pass, or for a host to be given up. */
+const lanes = 3;
+const starts: (() => Promise<void>)[] = [];
+const begun: Promise<void>[] = [];
+
+/** The test of a fault. It also begins the next faults, whose failures their own tests report. */
+function testOf(begin: () => Promise<void>) {
+  const turn = starts.push(begin) - 1;
+  return () => {
+    for (const next of starts.slice(begun.length, turn + lanes)) {
+      begun.push(next());
+      begun.at(-1)!.catch(() => undefined);
+    }
+    return begun[turn];
+  };
+}
+
 for (let seed = first; seed < first + faults; seed++) {
   const own = drawCase(seed);
   const { begins, goesOn, kind, victim, line, lastsMs, share } = own;
@@ -221,10 +238,14 @@ for (let seed = first; seed < first + faults; seed++) {
   const what = `${kind}${needsOwn ? '' : ` of a ${victim}`}${seconds} at ${Math.round(100 * share)} %`;
   const casts = [begins, goesOn].map(({ hosts, threads }) => `${hosts} × ${threads}`);
   const [model, , ...rest] = line.split(' ');
-  test(`fault ${seed}: ${what}, ${casts.join(', then ')}: ${[model, ...rest].join(' ')}`, () =>
+  const meet = () =>
     needsOwn
       ? withOwnMachine((machine) => check(own, machine))
-      : withFolder((folder) => check(own, { folder, within: [] })));
+      : withFolder((folder) => check(own, { folder, within: [] }));
+  test(
+    `fault ${seed}: ${what}, ${casts.join(', then ')}: ${[model, ...rest].join(' ')}`,
+    testOf(meet),
+  );
 }
 
 test.run();
