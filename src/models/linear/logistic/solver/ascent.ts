@@ -16,6 +16,7 @@ import {
   cell,
   everyPartition,
   isMargin,
+  isSpread,
   lanesOf,
   shapeOf,
   type Phases,
@@ -77,7 +78,9 @@ function* climb(solver: Solver, l2: number, pass: number, boost: number): Phases
   const every = Math.max(1, Math.floor(partitions / lanes));
   const { rounds: meets, sigma } = meetings(n, Math.ceil(partitions / every));
   const least = ctx.options.classes === undefined ? 1 : classRounds;
-  const rounds = Math.max(least, Math.round(meets / every));
+  // A round goes over all columns, and sends those that hosts have in common: it is worth an entry for each column.
+  const worth = isSpread(ctx) ? Math.floor(data.nonzeros / data.columns) : Infinity;
+  const rounds = Math.max(least, Math.min(worth, Math.round(meets / every)));
   const machine = machineOf(solver);
   const of = { pass, rounds, c0, c1, machine, inverse: 1 / l2, boost, lanes: sigma } as const;
   const turns = turnsOf(ctx, pass, rounds, every);
