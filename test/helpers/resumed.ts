@@ -21,7 +21,7 @@ type Makes = Parameters<typeof trainJob>[1]['makeHost'];
 export type Place = { readonly threads: readonly number[]; readonly makeHost?: Makes };
 
 /** A state, and of which run of its job it is. */
-export type Taken = { readonly run: number; readonly bytes: Uint8Array };
+export type Taken = { readonly run: number; readonly program: string; readonly bytes: Uint8Array };
 
 const memories: WebAssembly.Memory[] = [];
 
@@ -87,31 +87,34 @@ export async function trainAt(
 const train = (line: string, place: Place, keepingOf: (rank: number) => Keeping) =>
   trainAt(jobOf(line), place, (rank) => ({ keeping: keepingOf(rank) }));
 
-/** Trains to the end; all its states. */
-export async function takeAll(line: string, place: Place) {
+/** Trains to the end, anew or from a state; returns the states on the way, if there is one every 0 ms. */
+async function trainFrom(line: string, place: Place, everyMs: number, from?: Taken) {
   const states: Taken[] = [];
   const done = await train(line, place, (rank) => {
     let runs = 0;
+    const kept = from && decodeKept(from.bytes);
     return {
-      everyMs: 0,
-      begin() {
+      everyMs,
+      hosts: kept?.hosts,
+      get next() {
+        return runs === from?.run ? { ...from, parts: Object.keys(kept!.parts) } : undefined;
+      },
+      begin(program) {
         const run = runs++;
-        const take = (kept: Kept) => void states.push({ run, bytes: encodeKept(kept) });
-        return { keep: rank === 0 ? take : () => undefined };
+        const take = (own: Kept) => void states.push({ run, program, bytes: encodeKept(own) });
+        return {
+          resume: run === from?.run ? kept : undefined,
+          keep: rank === 0 ? take : () => undefined,
+        };
       },
     };
   });
   return { done, states };
 }
 
-export function goOn(line: string, place: Place, { run, bytes }: Taken): Promise<TrainDone> {
-  return train(line, place, () => {
-    let runs = 0;
-    const kept = decodeKept(bytes);
-    return {
-      everyMs: Infinity,
-      hosts: kept.hosts,
-      begin: () => ({ resume: runs++ === run ? kept : undefined, keep: () => undefined }),
-    };
-  });
-}
+/** Trains to the end; all its states. */
+export const takeAll = (line: string, place: Place, from?: Taken) =>
+  trainFrom(line, place, 0, from);
+
+export const goOn = async (line: string, place: Place, from: Taken): Promise<TrainDone> =>
+  (await trainFrom(line, place, Infinity, from)).done;

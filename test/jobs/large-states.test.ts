@@ -12,7 +12,7 @@ import { some } from '../helpers/long.ts';
 import { jobOf, trainAt, type Place } from '../helpers/resumed.ts';
 import { smallData } from '../helpers/small-data.ts';
 
-const { broadClasses, classes, ratings, texts } = smallData('large-states');
+const { broad, broadClasses, classes, ratings, texts } = smallData('large-states');
 
 /** Trainings, and whether another number of hosts finds the same model. */
 const lines: readonly (readonly [line: string, isSame: boolean])[] = [
@@ -20,6 +20,7 @@ const lines: readonly (readonly [line: string, isSame: boolean])[] = [
   [`lda ${texts} --topics 8 --passes 5 --optimize-interval 2`, true],
   [`mf ${ratings} --solver als --implicit --rank 5 --passes 5 --tolerance 0`, true],
   [`mlr ${broadClasses} --lambda 2e-3`, true],
+  [`logistic ${broad} --lambda 1e-4`, true],
   [`dnn ${classes} --layers 8 --passes 6 --batch-size 16`, false],
 ];
 

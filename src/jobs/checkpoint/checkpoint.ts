@@ -43,8 +43,8 @@ export type Checkpoint = {
 
 type SavedJob = TrainJob & { readonly checkpoint: NonNullable<TrainJob['checkpoint']> };
 
-/** The facts about a saved state that every host gets. */
-type Told = Omit<SavedState, 'identity'>;
+/** The facts about a saved state that every host gets. `parts`: their names. */
+type Told = Omit<SavedState, 'identity'> & { readonly parts: readonly string[] };
 
 /** The state that was found in the folder when the job began, on all hosts. */
 export type Begun = {
@@ -67,7 +67,9 @@ const shownTo = (kept: Kept): Kept =>
 
 /** Tells the other hosts of the states that rank 0 has read. */
 async function tellAll(talk: Talk, own: readonly SavedState[]): Promise<readonly Told[]> {
-  const cards = own.map(({ identity: _, kept: __, ...card }) => card);
+  const cards = own.map(({ identity: _, kept, ...card }) => {
+    return { ...card, parts: Object.keys({ ...kept.parts, ...kept.filed }) };
+  });
   const [told = []] = await talk.exchange(cards);
   const states: Told[] = [];
   for (const [at, card] of told.entries()) {
@@ -172,7 +174,6 @@ type About = Omit<StateCard, 'identity'>;
 /** Facts about the state that the job goes on from. */
 const begunWith = ([state]: Begun['states']) => ({
   hosts: state?.kept.hosts,
-  program: state?.program,
   hasAllColumns: state !== undefined && state.occurring !== true,
 });
 
@@ -264,7 +265,7 @@ function openRuns(
     everyMs,
     ...begunWith(states),
     get next() {
-      return states.find(({ run }) => run === runs)?.program;
+      return states.find(({ run }) => run === runs);
     },
     begin(program) {
       const run = runs++;

@@ -55,10 +55,8 @@ export type Keeping = {
   readonly everyMs: number;
   /** Number of hosts that wrote the state from which the job resumes; undefined for a new job. */
   readonly hosts?: number | undefined;
-  /** Name of the program that wrote the state. */
-  readonly program?: string | undefined;
-  /** Name of the program that wrote the state from which the next run resumes; undefined if the next run begins anew. */
-  readonly next?: string | undefined;
+  /** The state from which the next run resumes: its program, and the names of its parts. Undefined: it begins anew. */
+  readonly next?: { readonly program: string; readonly parts: readonly string[] } | undefined;
   /** True if the state also has the columns that occur in no row of the data. */
   readonly hasAllColumns?: boolean | undefined;
   /** Called when a run of the job begins. `resume`: state from which it continues. */

@@ -2,15 +2,13 @@
 // smooth losses (../logistic/solver/program.ts) minimizes the squared loss. On one host, program.ts is faster.
 import type { Samples } from '../../../data/dataset.ts';
 import type { Session, TrainRequest } from '../../contract/model.ts';
-import { isBroad } from '../logistic/solver/layout.ts';
+import { canSpread } from '../logistic/solver/layout.ts';
 import { losses } from '../logistic/losses.ts';
 import { solveLosses } from '../logistic/solve.ts';
-import { logisticSolve } from '../logistic/solver/program.ts';
 import { firstLine, spreadOfLabels } from '../shared/numbers.ts';
-import { areShared, hostsOf } from '../shared/several-hosts.ts';
+import { areShared, hostsOf, wasSpread } from '../shared/several-hosts.ts';
 import type { Solved } from './independent.ts';
 import type { LassoOptions } from './layout.ts';
-import { lassoSolve } from './program.ts';
 
 /** Huber's loss without a limit, in assembly/logistic/losses.ts. */
 const squares = { code: losses.huber, shape: Infinity };
@@ -25,14 +23,12 @@ export function canShareColumns(
   { folds, standardize, schedule }: LassoOptions,
 ): boolean {
   const isPlain = folds === 0 && !standardize && schedule === 'dynamic';
-  return isPlain && areShared(hosts, data) && isBroad(data) && data.spill === undefined;
+  return isPlain && areShared(hosts, data) && canSpread(data);
 }
 
 /** True if the hosts share the vectors. A job that goes on from a state keeps the solver that wrote the state. */
 export function haveSharedColumns(session: Session, data: Samples, options: LassoOptions): boolean {
-  const before = session.keeping?.program;
-  if (before === logisticSolve.name) return true;
-  return before !== lassoSolve.name && canShareColumns(hostsOf(session), data, options);
+  return wasSpread(session) ?? canShareColumns(hostsOf(session), data, options);
 }
 
 export async function solveShared(

@@ -17,7 +17,6 @@ import { placeSoftmax, placeWeights, predictWith } from '../mlr/predict.ts';
 import type { Session, TrainRequest } from '../../contract/model.ts';
 import { lossesNeed, solveLosses, type Solved } from './solve.ts';
 import { tensorAt } from '../../contract/begin.ts';
-import { momentBytes } from '../../moments.ts';
 import { requireTwoClasses } from '../../contract/labels.ts';
 import { columnFacts, defineModel, type Learnt } from '../../contract/define.ts';
 import { logisticOptions } from './options.ts';
@@ -173,8 +172,8 @@ export const logistic = defineModel({
     if (weights !== undefined) return weightsInMemory;
     return updates === 'independent' ? '--updates independent keeps rows' : undefined;
   },
-  needs: (sketched, { l1Ratio: alpha, path, intercept }) =>
-    momentBytes(sketched) + lossesNeed(sketched, { alpha, path, intercept }),
+  needs: (sketched, { l1Ratio: alpha, path, intercept, standardize }) =>
+    lossesNeed(sketched, { alpha, path, intercept, standardize }),
   state: logisticState,
   perColumn: {},
   train: estimating(

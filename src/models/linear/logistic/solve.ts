@@ -1,4 +1,5 @@
 // Runs the solver of logistic regression and of other smooth losses (solver/program.ts), and reads its results.
+import { SystemError } from '../../../base/errors.ts';
 import { partitionsFor, soloWorld, type World } from '../../../base/world.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import type { Learnt } from '../../contract/define.ts';
@@ -6,11 +7,12 @@ import { nothingToAudit, type Session, type TrainRequest } from '../../contract/
 import type { PathPoint } from '../../contract/options.ts';
 import { bufferBytes, type Sketched } from '../../contract/needs.ts';
 import { bufferOf, run } from '../../contract/run.ts';
-import { areShared, hostsOf } from '../shared/several-hosts.ts';
+import { momentBytes } from '../../moments.ts';
+import { areShared, hostsOf, wasSpread } from '../shared/several-hosts.ts';
 import { spreadBytes } from '../shared/spread.ts';
 import {
+  canSpread,
   facts,
-  isSpread,
   lanesOf,
   namesOf,
   narrowMax,
@@ -29,26 +31,35 @@ type Request = Pick<TrainRequest<Samples>, 'data' | 'seed' | 'audit' | 'partitio
 function cutOf(
   world: World,
   { data, partitions }: Pick<Request, 'data' | 'partitions'>,
-  options: Pick<LogisticOptions, 'alpha' | 'sharesL1'>,
+  options: Pick<LogisticOptions, 'isSpread'>,
 ): number {
   if (partitions !== undefined) return partitions;
-  const isLight = data.columns < narrowMax || isSpread({ data, options });
+  const isLight = data.columns < narrowMax || options.isSpread;
   return world.size > 1 || isLight ? partitionsFor(world) : lanesOf(data);
 }
 
-/** Bytes that the solver allocates on one host. */
+/** True if a new run spreads its vectors. With L1 one host has faster ways (solver/block.ts, solver/cycles.ts). */
+const spreads = (
+  hosts: number,
+  data: Samples,
+  { alpha, schedule = 'dynamic' }: Pick<LogisticOptions, 'alpha'> & Partial<LogisticOptions>,
+): boolean =>
+  canSpread(data) && (alpha === 0 || (areShared(hosts, data) && schedule === 'dynamic'));
+
+/** Bytes that a training by the solver allocates on one host. */
 export function lossesNeed(
   sketched: Sketched,
-  asked: Pick<LogisticOptions, 'alpha' | 'path' | 'intercept' | 'classes'>,
+  asked: Pick<LogisticOptions, 'alpha' | 'path' | 'intercept' | 'classes'> & {
+    readonly standardize: boolean;
+  },
 ): number {
   const { data, threads, hosts = 1 } = sketched;
-  const options = { ...asked, sharesL1: areShared(hosts, data) };
+  const options = { ...asked, isSpread: spreads(hosts, data, asked) };
   const partitions = cutOf(soloWorld(threads), { data, partitions: undefined }, options);
   const [vectors, width] = [namesOf(options).names.length, widthOf(options)];
-  const spread = isSpread({ data, options })
-    ? spreadBytes(data, { vectors, width, partitions, hosts })
-    : 0;
-  return spread + bufferBytes(logisticSolve, sketched, { options, partitions });
+  const spread = options.isSpread ? spreadBytes(data, { vectors, width, partitions, hosts }) : 0;
+  const scales = asked.standardize ? momentBytes(sketched) : 0;
+  return scales + spread + bufferBytes(logisticSolve, sketched, { options, partitions });
 }
 
 /** Results of the last λ, or of all machines. */
@@ -77,7 +88,7 @@ const usual = {
   classWeights: [1, 1],
 } as const;
 type Usual = keyof typeof usual;
-type Asked = Omit<LogisticOptions, Usual> & Partial<Pick<LogisticOptions, Usual>>;
+type Asked = Omit<LogisticOptions, Usual | 'isSpread'> & Partial<Pick<LogisticOptions, Usual>>;
 
 export async function solveLosses(
   session: Session,
@@ -86,8 +97,16 @@ export async function solveLosses(
 ): Promise<Solved> {
   const { data, seed, audit } = request;
   const given = { ...usual, ...asked };
-  const sharesL1 = areShared(hostsOf(session), data) && given.schedule === 'dynamic';
-  const options: LogisticOptions = { ...given, sharesL1 };
+  const isSpread = wasSpread(session) ?? spreads(hostsOf(session), data, given);
+  if (isSpread && data.spill !== undefined) {
+    const rule =
+      '--checkpoint: the state is of a training with its rows in memory, and they are on disk now';
+    throw new SystemError(
+      'ERR_CONFIG',
+      `${rule}\ngive it as much memory as before, or begin anew with --fresh`,
+    );
+  }
+  const options: LogisticOptions = { ...given, isSpread };
   if (audit) session.warn(nothingToAudit);
   const partitions = cutOf(session.world, request, options);
   const done = await run(session, logisticSolve, { data, seed, audit, options, partitions });

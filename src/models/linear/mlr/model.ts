@@ -23,7 +23,7 @@ import {
 import { correlatedMax, results, type MlrBatchOptions } from './batch/layout.ts';
 import { mlrBatch } from './batch/program.ts';
 import { lossesNeed, solveLosses } from '../logistic/solve.ts';
-import { isSpread } from '../logistic/solver/layout.ts';
+import { canSpread } from '../logistic/solver/layout.ts';
 import { haveSharedVectors } from '../shared/several-hosts.ts';
 import { bufferBytes } from '../../contract/needs.ts';
 import { momentBytes } from '../../moments.ts';
@@ -128,13 +128,10 @@ async function solveBatch(session: Session, request: Request): Promise<Solved> {
     const rule = '--solver batch needs --lambda > 0';
     throw new SystemError('ERR_CONFIG', `${rule}, got ${lambda}: use --solver sgd for no penalty`);
   }
-  const { hosts = 1, program, next } = session.keeping ?? {};
-  // States of several hosts that descended go on so.
-  const isOther = hosts > 1 && program === mlrBatch.name;
   const isAuto = request.options.method === 'auto';
   // Earlier versions solved two classes as they do more, and their states go on so.
-  const isLogistic = haveOdds(data) && next !== mlrBatch.name;
-  if (isAuto && (isLogistic || (await haveSharedVectors(session, data, { lambda, isOther })))) {
+  const isLogistic = haveOdds(data) && session.keeping?.next?.program !== mlrBatch.name;
+  if (isAuto && (isLogistic || (await haveSharedVectors(session, data, lambda)))) {
     return solveLogistic(session, request);
   }
   if (audit) session.warn(nothingToAudit);
@@ -293,7 +290,7 @@ export const mlr = defineModel({
     if (weights !== undefined) return weightsInMemory;
     return solver === 'batch' && method === 'ascent' ? '--method ascent keeps rows' : undefined;
   },
-  needs(sketched, { intercept, method, solver, batchSize }) {
+  needs(sketched, { intercept, method, solver, batchSize, standardize }) {
     const { data, threads, hosts = 1 } = sketched;
     if (solver === 'sgd') {
       return momentBytes(sketched) + batchBytes(data, clocksPerPass(data.rows, batchSize));
@@ -301,9 +298,9 @@ export const mlr = defineModel({
     const isLogistic = haveOdds(data);
     const classes = isLogistic ? {} : { classes: data.classes.length };
     const own = { alpha: 0, path: 0, intercept, ...classes };
-    const isShared = hosts > 1 && isSpread({ data, options: own });
+    const isShared = hosts > 1 && canSpread(data);
     if (method === 'auto' && (isLogistic || isShared)) {
-      return momentBytes(sketched) + lossesNeed(sketched, own);
+      return lossesNeed(sketched, { ...own, standardize });
     }
     const partitions = batchCut(soloWorld(threads), { data, partitions: undefined });
     const cut = { options: { intercept, method }, partitions };

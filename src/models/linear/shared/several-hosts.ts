@@ -3,10 +3,18 @@
 import { together } from '../../../base/together.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import type { Session } from '../../contract/model.ts';
-import { isSpread } from '../logistic/solver/layout.ts';
+import { canSpread } from '../logistic/solver/layout.ts';
+import { ownPieces } from './spread.ts';
 
 /** Number of hosts that train, or that wrote the state from which the job goes on. */
 export const hostsOf = ({ world, keeping }: Session): number => keeping?.hosts ?? world.size;
+
+/**
+ * True if the next run goes on from a state with spread vectors, false if its state has whole ones, and undefined if
+ * it begins anew. A run keeps the form of its state on any number of hosts.
+ */
+export const wasSpread = ({ keeping }: Session): boolean | undefined =>
+  keeping?.next?.parts.some((name) => name.split(' ')[0] === ownPieces);
 
 /** Entries per column: with fewer, vectors over the columns take more memory than the rows. */
 const entriesMax = 12;
@@ -45,16 +53,13 @@ async function hasShortRows(
   return sumOf(all) <= longestMean * data.rows ** 2 * lambda;
 }
 
-/**
- * True if the hosts share the vectors, or did so in the state that the job goes on from. `isOther`: another solver
- * has written this state, and goes on with it.
- */
+/** True if the hosts share the vectors, or did so in the state that the run goes on from. */
 export async function haveSharedVectors(
   session: Session,
   data: Samples,
-  { lambda, isOther }: { readonly lambda: number; readonly isOther: boolean },
+  lambda: number,
 ): Promise<boolean> {
-  const isOnSeveral = session.world.size > 1 || (session.keeping?.hosts ?? 1) > 1;
-  const areWide = isOnSeveral && !isOther && isSpread({ data, options: { alpha: 0 } });
-  return areWide && hasShortRows(session, data, lambda);
+  const isWorth = () =>
+    hostsOf(session) > 1 && canSpread(data) && hasShortRows(session, data, lambda);
+  return wasSpread(session) ?? isWorth();
 }

@@ -15,7 +15,7 @@
 // Hosts send each other columns that rows of both have. Sums have the same bits on any number of hosts and threads.
 import { partOf } from '../../../base/ranges.ts';
 import type { Samples } from '../../../data/dataset.ts';
-import { countOf, givenFrom, startOf, type Counting, type Push } from './share-columns.ts';
+import { countOf, givenFrom, startOf, type Push } from './share-columns.ts';
 import { isInTurn, type Place, type Turn } from './steps.ts';
 
 /** Own columns that the rows of partition `of` have. The partition is linked to itself, too. */
@@ -65,7 +65,19 @@ export type Columns = {
   readonly arrival: { isNarrow: boolean };
 };
 
-const names = ['own', 'numbers', 'seen', 'summed', 'given', 'sent', 'work', 'brought', 'chances'];
+/** Name of the pieces with the vectors. */
+export const ownPieces = 'own';
+const names = [
+  ownPieces,
+  'numbers',
+  'seen',
+  'summed',
+  'given',
+  'sent',
+  'work',
+  'brought',
+  'chances',
+];
 export const spreadPieces = (partitions: number): Readonly<Record<string, number>> =>
   Object.fromEntries(names.map((name) => [name, partitions]));
 
@@ -98,7 +110,7 @@ function gather(
 }
 
 /** Copies columns that lie one behind the other to their places in `out`. */
-export function scatter(
+function scatter(
   { kernels }: Pick<Push, 'kernels'>,
   width: number,
   { count, list }: Pick<Link, 'count' | 'list'>,
@@ -135,7 +147,7 @@ export function openColumns(
     own,
     all,
     ids: ctx.pieces('numbers').at(partition),
-    vectors: make('own', vectors * (own + 1)),
+    vectors: make(ownPieces, vectors * (own + 1)),
     seen: make('seen', all + 1),
     summed: make('summed', sums * (all + 1)),
     sent: make('sent', given),
@@ -289,19 +301,11 @@ function showOwn(ctx: Push, columns: Columns, x: number, turn?: Turn): void {
   }
 }
 
-/** A whole vector of the buffer `vectors`. */
-export const wholeAt = (
-  ctx: Pick<Push, 'buffer' | 'data'>,
-  width: number,
-  number: number,
-): number => ctx.buffer('vectors') + number * ((ctx.data as Samples).columns + 1) * width * 8;
-
 /** The vectors of a partition's own columns, by name. */
 export function placeOf(ctx: Push, columns: Columns, names: readonly string[]): Place {
-  const { partition, width, own, ids, vectors } = columns;
+  const { width, own, vectors } = columns;
   const cells = own * width;
   const bytes = (cells + width) * 8;
-  const all = { count: own, list: ids };
   return {
     columns: cells,
     all: cells,
@@ -314,35 +318,5 @@ export function placeOf(ctx: Push, columns: Columns, names: readonly string[]): 
     },
     add: (factor, x, turn) => addSums(ctx, columns, { factor, x, part: 0, turn }),
     show: (x, turn) => showOwn(ctx, columns, x, turn),
-    bring(x, whole) {
-      if (ctx.worker < ctx.hosts[0]!.last) {
-        scatter(ctx, width, all, x, wholeAt(ctx, width, whole));
-        return;
-      }
-      const into = { name: 'brought', piece: partition };
-      ctx.send(0, { at: x, bytes: cells * 8 }, into);
-      ctx.send(0, { at: ids, bytes: own * 4 }, { ...into, first: cells * 8 });
-    },
-    fetch: (x, whole) => gather(ctx, width, all, wholeAt(ctx, width, whole), x),
   };
-}
-
-/** Partitions of other hosts than the scheduler's, with room for a vector of each, and the numbers of its columns. */
-export function roomForOthers(
-  ctx: Counting & Pick<Push, 'hosts' | 'pieces' | 'workers'>,
-  width: number,
-): readonly { readonly at: number; readonly count: number; readonly list: number }[] {
-  const { partitions, workers, hosts } = ctx;
-  const pieces = ctx.pieces('brought');
-  const isFar = (partition: number) =>
-    hosts.length > 1 && partOf(partitions, workers, partition) >= hosts[0]!.last;
-  const others = Array.from({ length: partitions }, (_, partition) => partition).filter(isFar);
-  return others.map((partition) => {
-    const count = countOf(ctx, partition, partition);
-    const bytes = count * width * 8;
-    const at = pieces.has(partition)
-      ? pieces.at(partition)
-      : pieces.make(partition, bytes + count * 4);
-    return { at, count, list: at + bytes };
-  });
 }

@@ -30,9 +30,7 @@ export type Step =
   /** Adds a multiple of the sums over the rows of some partitions. */
   | readonly ['add', factor: number, vector: string, turn: Turn]
   /** Shows the vector to the rows of all partitions, or of some. */
-  | readonly ['show', vector: string, turn?: Turn]
-  /** Copies to, or from, the whole vector with this number: `bring` fills the scheduler's, `fetch` reads the host's own. */
-  | readonly ['bring' | 'fetch', vector: string, whole: number];
+  | readonly ['show', vector: string, turn?: Turn];
 
 /** Vectors over some of the columns, each with cells for the intercepts behind it. */
 export type Place = {
@@ -45,8 +43,6 @@ export type Place = {
   sum(count: number, x: number): void;
   add(factor: number, x: number, turn: Turn): void;
   show(x: number, turn?: Turn): void;
-  bring(x: number, whole: number): void;
-  fetch(x: number, whole: number): void;
 };
 
 type Tools = { readonly arena: Arena; readonly kernels: Kernels };
@@ -88,10 +84,6 @@ export function doSteps({ arena, kernels }: Tools, place: Place, steps: readonly
         break;
       case 'show':
         place.show(at(step[1]), step[2]);
-        break;
-      case 'bring':
-      case 'fetch':
-        place[step[0]](at(step[1]), step[2]);
         break;
     }
   }

@@ -47,9 +47,7 @@ export function marginNeeds(
 export async function solveMargin(session: Session, asked: Asked, own: Own) {
   const { data, seed, audit, tolerance = defaultTolerance, passes = defaultPasses } = asked;
   // One host ascends the dual, which takes it half of the time and of the memory.
-  const isOther = session.keeping?.program === marginSolve.name;
-  const { lambda } = own;
-  if (own.squared && (await haveSharedVectors(session, data, { lambda, isOther }))) {
+  if (own.squared && (await haveSharedVectors(session, data, own.lambda))) {
     const { solveSquares } = await import('./squares.ts');
     return solveSquares(session, { ...asked, tolerance, passes }, own);
   }

@@ -38,8 +38,8 @@ export type LogisticOptions = Lambdas & {
   readonly passes: number;
   /** Addresses of the weights that one λ begins with. */
   readonly from?: FirstWeights;
-  /** True if hosts share the vectors even with L1 (../../shared/several-hosts.ts). */
-  readonly sharesL1?: boolean;
+  /** True if the vectors over the features are spread over the partitions (../../shared/spread.ts). */
+  readonly isSpread: boolean;
 };
 
 /** Weight of a row of each class. */
@@ -99,7 +99,8 @@ export type Phase =
         | 'move';
     }
   | { readonly kind: 'steps'; readonly steps: readonly Step[] }
-  | ({ readonly kind: 'begin' } & OfMachine)
+  | ({ readonly kind: 'begin' | 'take' } & OfMachine)
+  | ({ readonly kind: 'bring'; readonly partition: number } & OfMachine)
   | ({ readonly kind: 'evaluate' } & Costs & OfMachine)
   | { readonly kind: 'gram'; readonly k: number; readonly spacing: number }
   | ({ readonly kind: 'pick' } & Reach)
@@ -152,9 +153,6 @@ export const blockMax = 4096;
 export const picksLine = 8 + blockMax * 32;
 
 type Sized = Pick<Setup<LogisticOptions>, 'data' | 'options'>;
-type Penalized = Pick<Setup<unknown>, 'data'> & {
-  readonly options: Pick<LogisticOptions, 'alpha' | 'sharesL1'>;
-};
 
 /** True for wide, sparse rows in memory. */
 function isWide({ data }: Pick<Setup<unknown>, 'data'>): boolean {
@@ -166,14 +164,8 @@ function isWide({ data }: Pick<Setup<unknown>, 'data'>): boolean {
 const spreadMin = 1 << 14;
 export const isBroad = ({ storage, columns }: Samples): boolean =>
   storage === 'csr' && columns >= spreadMin;
-/**
- * True if vectors over the features are spread over the partitions. With L1 one host has faster ways (block.ts,
- * cycles.ts).
- */
-export const isSpread = ({ data, options }: Penalized): boolean =>
-  (options.alpha === 0 || options.sharesL1 === true) &&
-  isWide({ data }) &&
-  isBroad(data as Samples);
+export const canSpread = (data: Samples): boolean => isBroad(data) && isWide({ data });
+export const isSpread = ({ options }: Pick<Sized, 'options'>): boolean => options.isSpread;
 
 /** Losses that are squares beyond a margin, whose rows have weights. */
 export const isMargin = (loss: Loss | undefined): loss is Loss =>
@@ -254,13 +246,11 @@ export function namesOf({ classes }: Pick<LogisticOptions, 'classes'>) {
 }
 
 type Buffers = Sized & Pick<Context<LogisticOptions>, 'buffer'>;
-export const vectorsAt = (ctx: Buffers): number =>
-  ctx.buffer(isSpread(ctx) ? 'intercepts' : 'vectors');
 
 export function vectorsOf(ctx: Buffers): Vectors {
   const { bytes } = shapeOf(ctx);
   const { names } = namesOf(ctx.options);
-  const named = names.map((name, index) => [name, vectorsAt(ctx) + index * bytes]);
+  const named = names.map((name, index) => [name, ctx.buffer('vectors') + index * bytes]);
   return Object.fromEntries(named) as Vectors;
 }
 
@@ -286,12 +276,10 @@ export const outBytes = ({ data, options }: Sized): number =>
 
 export function logisticBuffers(setup: Setup<LogisticOptions>): readonly BufferSpec[] {
   const { partitions, options } = setup;
-  const { data, n, d, width, bytes } = shapeOf(setup);
+  const { data, n, d, length, bytes } = shapeOf(setup);
   const { alpha, path, classes, machines = 1, loss } = options;
   const k = momentsMax(setup);
   const spread = isSpread(setup);
-  const { names, kept } = namesOf(options);
-  const whole = (d + 1) * width;
   return [
     { name: 'directory', bytes: directoryBytes(data) },
     // Scores, and curvatures.
@@ -310,14 +298,13 @@ export function logisticBuffers(setup: Setup<LogisticOptions>): readonly BufferS
     { name: 'vector', bytes },
     { name: 'parts', bytes: partitions * gradients(options) * bytes },
     { name: 'balance', bytes: partitions * balanceBytes(setup) },
-    { name: 'map', bytes: (d + 1) * 4 },
+    { name: 'map', bytes: length * 4 },
     { name: 'gram', bytes: partitions * triangleBytes(k) },
     { name: 'square', bytes: k * strideOf(k) * 4 },
     { name: 'factor', bytes: alpha > 0 ? 0 : k * k * 8 },
     { name: 'picks', bytes: spread && alpha > 0 ? partitions * picksLine : 0 },
     { name: 'block', bytes: alpha > 0 ? blockBytes(k) + 4 * strideOf(k) * 8 : 0 },
-    { name: 'vectors', bytes: spread ? kept * whole * 8 : names.length * bytes },
-    { name: 'intercepts', bytes: spread ? names.length * bytes : 0 },
+    { name: 'vectors', bytes: namesOf(options).names.length * bytes },
     ...(spread ? spreadBuffers(setup) : []),
     { name: 'out', bytes: outBytes(setup) },
     { name: 'results', bytes: results.rowBytes },

@@ -2,13 +2,11 @@
 // divided by their number n:
 //
 //   n F(w) = Σ c_i loss_i + l1 ‖w‖₁ + l2/2 ‖w‖²        l1 = n λα, l2 = n λ(1 − α)
-import type { FirstWeights } from '../../../contract/begin.ts';
-import { cell, gradients, isSpread, shapeOf, type Phases } from './layout.ts';
-import { wholeAt } from '../../shared/spread.ts';
+import { cell, gradients, type Phases } from './layout.ts';
 import type { Step } from '../../shared/steps.ts';
 import { sumCell } from '../../shared/sums.ts';
 import { machineOf, penalties, type Solver } from './state.ts';
-import { fetchVectors, over, summed } from './vectors.ts';
+import { over, summed } from './vectors.ts';
 
 /** Loss, gradient and curvature at w, into the workers' memory and v.g. */
 function* measure(solver: Solver): Phases<void> {
@@ -49,25 +47,6 @@ function* goTo(solver: Solver, t: number): Phases<void> {
 export function* goOn(solver: Solver): Phases<void> {
   yield* over(solver.ctx, ['copy', 'w', 'start']);
   yield* goTo(solver, 1);
-}
-
-/** w ← the weights of a trained model. */
-export function* takeWeights(solver: Solver, { weights, intercept }: FirstWeights): Phases<void> {
-  const { ctx, v } = solver;
-  const { arena, kernels, options } = ctx;
-  const { d, width, last } = shapeOf(ctx);
-  const { classes = 1, machines = 1 } = options;
-  const w = isSpread(ctx) ? wholeAt(ctx, width, 0) : v.w;
-  const end = w + d * width * 8;
-  // The place of the result has machines that are done.
-  const own = ctx.buffer(options.machines === undefined ? 'out' : 'map');
-  const [packed, padded, before] = [classes * 4, width * 4, machineOf(solver) * 4];
-  arena.wipe(own, d * padded);
-  kernels.rows_repack(d, packed, packed * machines, padded, weights + before, own);
-  kernels.f32_widen(d * width, own, w);
-  arena.u8.copyWithin(end, v.w + last * 8, v.w + (last + width) * 8);
-  if (options.intercept && intercept > 0) kernels.f32_widen(classes, intercept + before, end);
-  yield* fetchVectors(ctx, 1);
 }
 
 /** n F(w) */

@@ -18,8 +18,8 @@ import { defineProgram } from '../../../../program/program.ts';
 import { stepwise, type StepState } from '../../../../program/steps.ts';
 import { columnsScratchBytes } from '../../shared/columns.ts';
 import { lambdasOf } from '../../shared/lambdas.ts';
-import { spreadBuffers } from '../../shared/share-columns.ts';
-import { spreadPieces } from '../../shared/spread.ts';
+import { countOf, spreadBuffers } from '../../shared/share-columns.ts';
+import { ownPieces, spreadPieces } from '../../shared/spread.ts';
 import type { Step } from '../../shared/steps.ts';
 import { ascend, openAscent } from './ascent.ts';
 import { blockDirection } from './block.ts';
@@ -49,10 +49,11 @@ import {
   type Scheduler,
   type Work,
 } from './layout.ts';
-import { comeBack, evaluate, search, takeWeights } from './point.ts';
+import { comeBack, evaluate, search } from './point.ts';
 import { machineOf, type Found, type Solver, type State } from './state.ts';
 import { sumCell } from '../../shared/sums.ts';
-import { bringVectors, fetchVectors, interceptsOf, largest, over } from './vectors.ts';
+import { takeWeights, writeWeights } from './weights.ts';
+import { interceptsOf, largest, over } from './vectors.ts';
 import { pushLogistic, startLogistic, type LogisticState } from './worker.ts';
 
 /** The weights of the classes: as given, or such that both sum to n/2. */
@@ -156,7 +157,7 @@ function* enter(solver: Solver, intercept: number | readonly number[]): Phases<v
   if (from !== undefined && path === 0) {
     const { bytes } = shapeOf(ctx);
     if (lambda === undefined) ctx.arena.u8.copyWithin(v.before, v.w, v.w + bytes);
-    yield* takeWeights(solver, from);
+    yield* takeWeights(solver);
     state.fall = warmFall;
     yield* evaluate(solver);
   } else if (ascends(ctx)) state.ascent = openAscent(intercept);
@@ -282,17 +283,6 @@ function* nextMachine(solver: Solver): Phases<void> {
   yield* enter(solver, yield* clearWeights(solver));
 }
 
-/** Writes the weights of the machine at hand to where the model reads them. */
-function* writeWeights(solver: Solver): Phases<void> {
-  const { ctx } = solver;
-  const { d, width } = shapeOf(ctx);
-  const { machines = 1 } = ctx.options;
-  yield* bringVectors(ctx, 1);
-  const out = ctx.buffer('out') + machineOf(solver) * 4;
-  const cells = (d + 1) * width;
-  ctx.kernels.weights_narrow(cells, 1, 8, ctx.buffer('vectors'), machines * 4, out);
-}
-
 /** Tells all hosts of the solutions. */
 function writeResults(ctx: Scheduler, { found, exhausted, passes }: State): void {
   ctx.share('out', 0, outBytes(ctx));
@@ -304,6 +294,8 @@ function writeResults(ctx: Scheduler, { found, exhausted, passes }: State): void
 function* open(ctx: Scheduler): Phases<void> {
   yield* everyPartition(ctx, { kind: 'open' });
   if (!isSpread(ctx)) return;
+  // No partition writes the weights of columns that no row has.
+  ctx.arena.clear(ctx.buffer('out'), outBytes(ctx));
   const [marks, counts] = spreadBuffers(ctx);
   ctx.share(marks.name, 0, marks.bytes);
   yield* everyPartition(ctx, { kind: 'share' });
@@ -312,32 +304,35 @@ function* open(ctx: Scheduler): Phases<void> {
   yield* everyPartition(ctx, { kind: 'link' });
 }
 
-/** Brings the scheduler the parts of a state that lie with other hosts. */
-function* gather(ctx: Scheduler, { ascent }: State): Phases<void> {
-  yield* bringVectors(ctx);
-  if (ascent !== undefined && !isSoftmax(ctx)) yield* everyPartition(ctx, { kind: 'duals' });
-}
-
-/** Goes on from a saved state, whose vectors lie with the scheduler. */
+/** Goes on from a saved state. */
 function* resume(solver: Solver): Phases<void> {
   const { ctx, state } = solver;
-  yield* fetchVectors(ctx);
   if (state.ascent === undefined) yield* comeBack(solver);
   else if (!isSoftmax(ctx)) ctx.share('alpha', 0, shapeOf(ctx).n * 8);
 }
 
 const isSoftmax = ({ options }: Scheduler): boolean => options.classes !== undefined;
 
-/** The duals of a softmax. During an ascent, they stay with the hosts that have the rows. */
-function dualsOf(ctx: Scheduler, { ascent }: State): Spread | undefined {
-  if (ascent === undefined || !isSoftmax(ctx)) return undefined;
-  const { partitions, workers } = ctx;
-  const chances = Array.from({ length: partitions }, (_, p) => chancesBytes(ctx, p));
-  return { sizes: { chances }, home: (partition) => partOf(partitions, workers, partition) };
+/** The spread part of a state: the first vectors, and during an ascent the duals of a softmax. */
+function spreadOf(ctx: Scheduler, { ascent }: State): Spread | undefined {
+  if (!isSpread(ctx)) return undefined;
+  const { partitions, workers, options } = ctx;
+  const each = (bytesOf: (partition: number) => number) =>
+    Array.from({ length: partitions }, (_, p) => bytesOf(p));
+  const columnBytes = namesOf(options).kept * shapeOf(ctx).width * 8;
+  const hasDuals = ascent !== undefined && isSoftmax(ctx);
+  return {
+    sizes: {
+      [ownPieces]: each((p) => (countOf(ctx, p, p) + 1) * columnBytes),
+      ...(hasDuals && { chances: each((p) => chancesBytes(ctx, p)) }),
+    },
+    home: (partition) => partOf(partitions, workers, partition),
+  };
 }
 
 function* steps(ctx: Scheduler): Phases<void> {
-  const { n, d, width } = shapeOf(ctx);
+  const { n, d, bytes } = shapeOf(ctx);
+  const hasDuals = ({ ascent }: State) => ascent !== undefined && !isSoftmax(ctx);
   yield* open(ctx);
   const logs = yield* weighClasses(ctx);
   const own = { ctx, v: vectorsOf(ctx), ...costsOf(ctx), logs };
@@ -353,17 +348,17 @@ function* steps(ctx: Scheduler): Phases<void> {
       if (!isHere) yield* resume(solver);
       isHere = true;
       const isLast = yield* pass(solver, direct);
-      if (!isLast && ctx.saving) yield* gather(ctx, now);
+      if (!isLast && ctx.saving && hasDuals(now)) yield* everyPartition(ctx, { kind: 'duals' });
       return isLast;
     },
-    keeps: ({ ascent, moments }) => ({
-      vectors: namesOf(ctx.options).kept * (d + 1) * width * 8,
-      alpha: ascent === undefined || isSoftmax(ctx) ? 0 : n * 8,
+    keeps: (now) => ({
+      vectors: namesOf(ctx.options).kept * bytes,
+      alpha: hasDuals(now) ? n * 8 : 0,
       // Weights of finished machines. A path of λ needs none: each λ overwrites the weights of the λ before.
       ...(ctx.options.machines !== undefined && { out: outBytes(ctx) }),
-      factor: moments === 'all' ? (d + 1) ** 2 * 8 : 0,
+      factor: now.moments === 'all' ? (d + 1) ** 2 * 8 : 0,
     }),
-    spread: (state) => dualsOf(ctx, state),
+    spread: (state) => spreadOf(ctx, state),
   });
   writeResults(ctx, state);
 }

@@ -1,13 +1,11 @@
 // Arithmetic on vectors over the features (../../shared/steps.ts). The vectors lie with the scheduler. For wide sparse rows
 // they may lie with the partitions (../../shared/spread.ts), and the scheduler has the intercepts.
-import { roomForOthers, scatter, wholeAt } from '../../shared/spread.ts';
 import { doSteps, isInTurn, type Place, type Step } from '../../shared/steps.ts';
 import {
   everyPartition,
   isSpread,
   namesOf,
   shapeOf,
-  vectorsAt,
   type Phase,
   type Phases,
   type Scheduler,
@@ -15,11 +13,10 @@ import {
 
 function placeOf(ctx: Scheduler): Place {
   const { arena, kernels, partitions } = ctx;
-  const { d, width, last, length, bytes } = shapeOf(ctx);
+  const { width, last, length, bytes } = shapeOf(ctx);
   const names: readonly string[] = namesOf(ctx.options).names;
-  const first = vectorsAt(ctx);
+  const first = ctx.buffer('vectors');
   const [vector, parts] = [ctx.buffer('vector'), ctx.buffer('parts')];
-  const endOf = (whole: number) => wholeAt(ctx, width, whole) + d * width * 8;
   return {
     columns: last,
     all: length,
@@ -35,8 +32,6 @@ function placeOf(ctx: Scheduler): Place {
       arena.u8.copyWithin(vector, x, x + bytes);
       ctx.share('vector', 0, bytes);
     },
-    bring: (x, whole) => void arena.u8.copyWithin(endOf(whole), x, x + bytes),
-    fetch: (x, whole) => void arena.u8.copyWithin(x, endOf(whole), endOf(whole) + bytes),
   };
 }
 
@@ -88,29 +83,4 @@ export function* summed(
 ): Phases<readonly number[]> {
   yield* everyPartition(ctx, phase);
   return yield* over(ctx, ['sum', count, vector], ...steps);
-}
-
-/** Copies the first vectors to the buffer `vectors`, where they are whole. */
-export function* bringVectors(ctx: Scheduler, count?: number): Phases<void> {
-  if (!isSpread(ctx)) return;
-  const { width } = shapeOf(ctx);
-  const { names, kept } = namesOf(ctx.options);
-  const others = roomForOthers(ctx, width);
-  for (const [number, name] of names.slice(0, count ?? kept).entries()) {
-    const whole = wholeAt(ctx, width, number);
-    // A column that no row has belongs to nobody.
-    ctx.arena.wipe(whole, wholeAt(ctx, width, number + 1) - whole);
-    yield* over(ctx, ['bring', name, number]);
-    for (const own of others) scatter(ctx, width, own, own.at, whole);
-  }
-}
-
-/** Takes the first vectors from the buffer `vectors`. */
-export function* fetchVectors(ctx: Scheduler, count?: number): Phases<void> {
-  if (!isSpread(ctx)) return;
-  const { width } = shapeOf(ctx);
-  const { names, kept } = namesOf(ctx.options);
-  const wanted = names.slice(0, count ?? kept);
-  ctx.share('vectors', 0, wholeAt(ctx, width, wanted.length) - wholeAt(ctx, width, 0));
-  yield* over(ctx, ...wanted.map((name, number) => ['fetch', name, number] as const));
 }

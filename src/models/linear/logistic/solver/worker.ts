@@ -12,9 +12,10 @@ import { openRowReader, visitRows, type RowReader } from '../../../../data/rows/
 import { partitionRows, storageCode, unpackBytes, weightsAt } from '../../../rows.ts';
 import { openCycles, turnCycles } from './cycles.ts';
 import { pick, takeNumbers, takeSteps } from './picks.ts';
+import { bringOwn, takeOwn } from './weights.ts';
 import { triangleBytes } from './gram.ts';
 import { call } from '../../../call.ts';
-import { markColumns, shareColumns } from '../../shared/share-columns.ts';
+import { markColumns, shareColumns, startOf } from '../../shared/share-columns.ts';
 import {
   giveSums,
   linkColumns,
@@ -45,7 +46,8 @@ import {
 } from './layout.ts';
 
 export type LogisticState = {
-  readonly work: number;
+  /** Scratch of kernels. Where vectors are spread it is made anew once the partitions' columns are counted. */
+  work: number;
   readonly rows: RowReader;
   /** The columns of each partition, where vectors are spread. */
   readonly columns: Map<number, Columns>;
@@ -59,13 +61,18 @@ const chunkRows = 2048;
 const groupRows = 32;
 const chunkGroups = chunkRows / groupRows;
 
-export function startLogistic(ctx: Context<LogisticOptions>): LogisticState {
-  const { data } = shapeOf(ctx);
+/** Bytes of scratch for rows with so many columns. */
+function workBytes(ctx: Context<LogisticOptions>, columns: number): number {
+  const { data, width } = shapeOf(ctx);
   const products = data.storage === 'csr' ? 0 : gramWorkBytes(momentsMax(ctx));
-  const own = Math.max(256 + 12 * (data.columns + 2), 28 * shapeOf(ctx).width);
-  const bytes = Math.max(unpackBytes(data, own), products);
+  const own = Math.max(256 + 12 * (columns + 2), 28 * width);
+  return Math.max(unpackBytes({ ...data, columns }, own), products);
+}
+
+export function startLogistic(ctx: Context<LogisticOptions>): LogisticState {
+  const { data, last } = shapeOf(ctx);
   return {
-    work: ctx.arena.allocate(bytes),
+    work: ctx.arena.allocate(workBytes(ctx, last)),
     rows: openRowReader(ctx, data, { directory: ctx.buffer('directory'), grain: chunkRows }),
     columns: new Map(),
   };
@@ -161,6 +168,14 @@ function make(ctx: Push, p: number): void {
 function link(ctx: Push, p: number): void {
   const { columns } = ctx.state;
   columns.set(p, linkColumns(ctx, columns.get(p)!));
+}
+
+function take(ctx: Push, p: number, of: OfMachine): void {
+  takeOwn(ctx, ctx.state.columns.get(p)!, of);
+}
+
+function bring(ctx: Push, p: number, of: Of<'bring'>): void {
+  if (p === of.partition) bringOwn(ctx, ctx.state.columns.get(p)!, of);
 }
 
 /** Brings the duals to the scheduler. */
@@ -459,6 +474,8 @@ const phases = {
   make: { run: make, writes: [] },
   link: { run: link, writes: [] },
   begin: { run: begin, writes: ['sums'] },
+  take: { run: take, writes: [] },
+  bring: { run: bring, writes: [] },
   evaluate: { run: evaluate, writes: ['sums', 'parts'] },
   product: { run: product, writes: ['parts'] },
   diagonal: { run: moments, writes: ['parts'] },
@@ -478,9 +495,13 @@ const phases = {
 export function pushLogistic(ctx: Push, work: Work): Answer {
   // For all rows at once; on one host, so that nothing has to be shared.
   if (work.kind === 'cycles') return [[turnCycles(ctx, work)]];
+  const own = Array.from({ length: work.last - work.first }, (_, i) => work.first + i);
+  if (work.kind === 'make') {
+    const columns = Math.max(0, ...own.map((p) => startOf(ctx, p, ctx.partitions)));
+    ctx.state.work = ctx.arena.allocate(workBytes(ctx, columns));
+  }
   if (work.kind === 'steps') {
     const { names } = namesOf(ctx.options);
-    const own = Array.from({ length: work.last - work.first }, (_, i) => work.first + i);
     return own.map((p) => doSteps(ctx, placeOf(ctx, ctx.state.columns.get(p)!, names), work.steps));
   }
   const count = work.kind === 'evaluate' ? gradients(ctx.options) : 1;

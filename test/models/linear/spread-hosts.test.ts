@@ -1,0 +1,45 @@
+// Vectors over the columns that lie with the partitions of several hosts, and never come together. Hosts are simulated.
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { withFolder } from '../../helpers/command.ts';
+import { some } from '../../helpers/long.ts';
+import { goOn, jobOf, takeAll, trainAt } from '../../helpers/resumed.ts';
+import { smallData } from '../../helpers/small-data.ts';
+
+const { broad, broadClasses } = smallData('spread-hosts');
+
+const train = (line: string, threads: readonly number[]) =>
+  trainAt(jobOf(line), { threads }, () => ({}));
+
+const lines = [
+  `logistic ${broad} --lambda 1e-3`,
+  `lasso ${broad} --lambda-ratio 0.05`,
+  `mlr ${broadClasses} --lambda 2e-3`,
+  `svm ${broadClasses} --calibration-folds 0`,
+];
+
+for (const line of some(lines, 2)) {
+  const [model] = line.split(' ');
+  test(`spread vectors: ${model} begins at the weights of a saved model`, () =>
+    withFolder(async (folder) => {
+      const out = join(folder, 'model');
+      const first = await train(`${line} --tolerance 1e-8 --out ${out}`, [1, 1]);
+      const again = await train(`${line} --tolerance 1e-3 --warm-start ${out}`, [2, 1, 1]);
+      assert.ok(Math.abs(again.objective / first.objective - 1) < 1e-7, `${again.objective}`);
+      assert.ok(
+        again.passes < first.passes / 2,
+        `${again.passes} passes, at first ${first.passes}`,
+      );
+    }));
+
+  test(`spread vectors: ${model} goes on twice on one host, to the model of several`, async () => {
+    const fine = `${line} --tolerance 1e-8`;
+    const { done, states } = await takeAll(fine, { threads: [1, 1] });
+    const later = await takeAll(fine, { threads: [1] }, states[0]);
+    assert.ok(later.states.length > 0, 'it was saved again');
+    assert.is((await goOn(fine, { threads: [1] }, later.states[0]!)).modelHash, done.modelHash);
+  });
+}
+
+test.run();
