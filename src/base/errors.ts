@@ -42,18 +42,22 @@ export function exitCodeOf(code: ErrorCode): number {
 type Remedy = {
   /** Processes of this machine that together have the memory that one of them lacks. */
   readonly hosts?: number | undefined;
+  /** Bytes that a host would have had in use, if its memory had not been full. */
+  readonly wantedBytes?: number | undefined;
 };
 
 /** The one error class. Match on `code`, never on the text. */
 export class SystemError extends Error {
   readonly code: ErrorCode;
   readonly hosts: number | undefined;
+  readonly wantedBytes: number | undefined;
 
   constructor(code: ErrorCode, message: string, options?: ErrorOptions & Remedy) {
     super(message, options);
     this.name = 'SystemError';
     this.code = code;
     this.hosts = options?.hosts;
+    this.wantedBytes = options?.wantedBytes;
   }
 }
 
@@ -119,14 +123,18 @@ export function withPlace(message: string, place: string): string {
 export function toFault(thrown: unknown, fallback: ErrorCode = 'ERR_INTERNAL'): Fault {
   if (!(thrown instanceof Error)) return { code: fallback, message: textOf(thrown) };
   const own = 'code' in thrown && isErrorCode(thrown.code) ? thrown.code : fallback;
-  const hosts = thrown instanceof SystemError ? thrown.hosts : undefined;
-  const fault = { code: own, message: thrown.message, ...(hosts !== undefined && { hosts }) };
+  const { hosts, wantedBytes }: Remedy = thrown instanceof SystemError ? thrown : {};
+  const remedy = {
+    ...(hosts !== undefined && { hosts }),
+    ...(wantedBytes !== undefined && { wantedBytes }),
+  };
+  const fault = { code: own, message: thrown.message, ...remedy };
   return thrown.stack === undefined ? fault : { ...fault, stack: thrown.stack };
 }
 
 /** Restores the error on the other side of a thread or process. */
 export function fromFault(fault: Fault): SystemError {
-  const error = new SystemError(fault.code, fault.message, { hosts: fault.hosts });
+  const error = new SystemError(fault.code, fault.message, fault);
   if (fault.stack !== undefined) error.stack = fault.stack;
   return error;
 }

@@ -153,6 +153,18 @@ function whyNoPredictions({ program, origin }: Own, facts: TrainedModel['facts']
   return `it was saved without the columns that it was trained on\ntrain ${origin.path} again`;
 }
 
+/** True if a table of the program may be larger than a host. */
+function hasCachedTable(own: Own, data: Dataset, given: ModelOptions): boolean {
+  const alone = { workers: 1, hosts: [{ first: 0, last: 1 }], partitions: 1, seed: 1 };
+  try {
+    const tables = own.program.tables({ ...alone, data, options: optionsOf(own, given) });
+    return tables.some(({ cacheRows }) => cacheRows !== undefined);
+  } catch {
+    // Its tables may depend on rows that it has yet to read.
+    return false;
+  }
+}
+
 export function programModel({ remarks, input, ...own }: Opened): Model<Dataset> {
   const { program } = own;
   const { labels, options, passes } = declaredBy(program);
@@ -162,6 +174,7 @@ export function programModel({ remarks, input, ...own }: Opened): Model<Dataset>
     input,
     ...(labels !== undefined && { labels }),
     whole: program.spread !== true || input === 'ratings',
+    spreads: (data, given) => hasCachedTable(own, data, given),
     readsFiles: isOwn(program) && program.model.loads,
     options: specsOf(tableOf(options ?? {})),
     defaultPasses: passes ?? 1,

@@ -15,7 +15,7 @@ import { Attempt, starterOf, type Listener, type Program, type Settings } from '
 import type { LauncherInput } from './launcher-machine.ts';
 import { planOf, type LaunchPlan } from './plan.ts';
 import type { Renderer } from './renderer.ts';
-import { tell } from './reports.ts';
+import { tell, type Audience } from './reports.ts';
 import {
   restartEvent,
   RestartMachine,
@@ -41,6 +41,7 @@ export type LaunchOptions = Program & {
   readonly joinTimeoutMs: number;
   /** Largest number of times that all hosts may begin again after one was lost. */
   readonly restartsMax: number;
+  readonly spread?: Audience['spread'];
 };
 
 /** The job of a later attempt: it goes on from the states of the attempt before. */
@@ -87,7 +88,14 @@ export function launch(options: LaunchOptions): Promise<number> {
   const settings = settingsOf(options);
   const machine = machineOf(options);
   const informant = new Informant(options.watcher);
-  const audience = { informant, renderer, job, speaks: true, head: () => '' };
+  const audience = {
+    informant,
+    renderer,
+    job,
+    speaks: true,
+    head: () => '',
+    spread: options.spread,
+  };
 
   return new Promise((resolve) => {
     const listener: Listener = {

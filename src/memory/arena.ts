@@ -90,6 +90,7 @@ export function openArena(memory: WebAssembly.Memory, layout: Layout, initialize
       'ERR_LIMIT',
       `the host's memory is full: ${want} MiB wanted, ${had}; use less data, fewer features or a smaller rank\n` +
         'if the rows take it, --spill DIR keeps those of many models on disk',
+      { wantedBytes: layout.bytes - left + bytes },
     );
   };
   return {

@@ -5,7 +5,9 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { withDefaults } from '../../src/api/estimator.ts';
-import { SystemError } from '../../src/base/errors.ts';
+import { fromFault, SystemError, toFault } from '../../src/base/errors.ts';
+import { limits } from '../../src/base/limits.ts';
+import type { Dataset } from '../../src/data/dataset.ts';
 import { soloWorld } from '../../src/base/world.ts';
 import type { TrainJob } from '../../src/jobs/job.ts';
 import { failureOf } from '../../src/jobs/memory/lack.ts';
@@ -195,10 +197,41 @@ test('memory need: several processes have room where one lacks addresses', async
   const checkpoint = { directory: 'state', everyMs: 1000, fresh: false };
   assert.is(await hostsFor(many, { checkpoint }), hosts, 'each host saves its share');
   // Small files are not measured before they are read.
-  const full = new SystemError('ERR_LIMIT', 'the memory is full');
+  const full = new SystemError('ERR_LIMIT', 'the memory is full', { wantedBytes: layout.bytes });
   const failure = (sketch: typeof many) => failureOf(full, askedFor({}), { ...sketch, blocks: [] });
   assert.is(hostsIn(failure(many)), hosts);
-  assert.is(failure(ratingSketch(1000)), full, 'another limit');
+  const other = new SystemError('ERR_LIMIT', 'a line is too long');
+  assert.is(failureOf(other, askedFor({}), { ...many, blocks: [] }), other);
+});
+
+test('memory need: a model that spreads asks for more processes when its host is full', () => {
+  const layout = planLayout(1, 2 ** 28);
+  const arena = openArena(createMemory(layout.bytes), layout, true);
+  const whole = layout.bytes + limits.processBytes;
+  const hostsFor = (wanted: number, { model = 'lda', size = 1, here = 4, most = 20 } = {}) => {
+    const job = { data: ['texts'], options: {}, memory: (most * whole) / size, cluster: { hostsHere: here } };
+    const asked = {
+      job: job as unknown as TrainJob,
+      model: resolved(model),
+      host: { arena, loaders: 0, threads: 1 } as unknown as JobHost,
+      hooks: { signal: new AbortController().signal, onEvent: () => undefined },
+      world: { ...soloWorld(1), size },
+    };
+    try {
+      return arena.allocate(wanted * layout.bytes);
+    } catch (full) {
+      // As it comes from another thread.
+      const failure = failureOf(fromFault(toFault(full)), asked, { kind: 'corpus' } as Dataset);
+      return (failure as SystemError).hosts;
+    }
+  };
+  assert.is(hostsFor(1), 2);
+  assert.is(hostsFor(5), 6, 'as many as hold what was wanted');
+  assert.is(hostsFor(1, { size: 4 }), 8);
+  assert.is(hostsFor(1, { size: 4, most: 5 }), 5, 'as many as the machine has memory for');
+  assert.is(hostsFor(1, { size: 4, most: 4 }), undefined);
+  assert.is(hostsFor(1, { size: 4, here: 2 }), undefined, 'hosts on other machines');
+  assert.is(hostsFor(1, { model: 'medlda' }), undefined, 'each host has all of it');
 });
 
 test('memory need: less memory does not make classes of numbers', () =>

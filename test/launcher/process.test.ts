@@ -115,7 +115,7 @@ test('train: what one process has no memory for, several train', async () => {
   const { code, out, err } = await run.ended;
   assert.is(code, 0, err);
   assert.is(out.match(/^mlr on 3 hosts × 2 threads/gm)?.length, 1, out);
-  words(err, 'mlr would need at least 9 GB of memory, and has 4 GB; 3 processes have room, and');
+  words(err, 'mlr would need at least 9 GB of memory, and has 4 GB; 3 processes train it');
   assert.not(err.includes('ERR_LIMIT'), err);
   await noOrphan(run, 4);
 });

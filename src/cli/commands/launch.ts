@@ -77,6 +77,7 @@ export async function runLaunch(
   { launch: asked, train }: LaunchRequest,
   environment: Environment,
   command: readonly string[],
+  spread?: (fault: Fault) => void,
 ): Promise<number> {
   const { deadlineMs, view, threads } = train;
   const { hostEntry, startHost, streams } = environment;
@@ -123,6 +124,7 @@ export async function runLaunch(
     startHost,
     watcher,
     streams,
+    spread,
     ssh,
     secret: read?.secret,
     insecure: asked.insecure,
@@ -139,17 +141,18 @@ type Cramped = {
 };
 
 /**
- * Launches a training on this machine that one process has no memory for. Limits of the command count for all
- * processes.
+ * Launches a training on this machine that one process has no memory for, and again if it asks for more processes.
+ * Limits of the command count for all processes.
  */
-export function runSpread(
-  { job, threads, deadlineMs, ...request }: TrainingRequest,
+export async function runSpread(
+  asked: TrainingRequest,
   { command, fault, renderer }: Cramped,
   environment: Environment,
 ): Promise<number> {
+  const { job, threads, deadlineMs, ...request } = asked;
   const { hosts: size = 1, message } = fault;
   const [why] = message.split('\n');
-  renderer.show({ kind: 'facts', text: `${why}; ${size} processes have room, and train it` });
+  renderer.show({ kind: 'facts', text: `${why}; ${size} processes train it` });
   const shareOf = (all: number | undefined) => all && Math.max(1, Math.floor(all / size));
   const train = {
     ...request,
@@ -166,5 +169,8 @@ export function runSpread(
     dryRun: false,
     line: command,
   } as const;
-  return runLaunch({ kind: 'launch', launch, train }, environment, command);
+  let cramped: Fault | undefined;
+  const spread = (more: Fault) => void (cramped = more);
+  const code = await runLaunch({ kind: 'launch', launch, train }, environment, command, spread);
+  return cramped ? runSpread(asked, { command, fault: cramped, renderer }, environment) : code;
 }

@@ -229,6 +229,8 @@ export type Model<Data extends Dataset> = {
   readonly readsFiles?: boolean;
   /** Every host holds all of the data, not only its own partitions. */
   readonly whole?: boolean;
+  /** True if each of several hosts has only a share of what the training keeps. */
+  spreads?(data: Data, options: ModelOptions): boolean;
   /** The model learns the names of the rows, too. */
   readonly ids?: boolean;
   /** Fewest partitions of the data, unless the user names their number: see partitionsFor. */

@@ -205,14 +205,19 @@ export function onOccurring<Values>(
   };
 }
 
-/** Wraps `needs` of a model that trains on occurring columns: its solver has at most one column for each entry. */
+/**
+ * Wraps `needs` of a model that trains on occurring columns. Their number is taken to be that of entries in random
+ * columns: real rows have some common columns, and so fewer.
+ */
 export function needingOccurring<Values>(
   needs: (sketched: Sketched, options: Values) => number,
 ): typeof needs {
   return (sketched, options) => {
-    const { data } = sketched;
-    if (!isWide(data)) return needs(sketched, options);
-    const columns = Math.min(data.columns, data.nonzeros);
+    const { data, hosts = 1 } = sketched;
+    const nonzeros = data.nonzeros * hosts;
+    if (!isWide({ ...data, nonzeros })) return needs(sketched, options);
+    const columns = Math.ceil(-data.columns * Math.expm1(-nonzeros / data.columns));
+    if (columns > shareMax * data.columns) return needs(sketched, options);
     const numbering = data.columns / 4 + 4 * columns;
     const weights = 4 * data.columns * Math.max(1, data.classes.length);
     return numbering + weights + needs({ ...sketched, data: { ...data, columns } }, options);

@@ -208,6 +208,7 @@ export const mf = defineModel({
   unused: unusedOf,
   mustNotSpill: () => undefined,
   needs: mfNeeds,
+  spreads: () => true,
   writes: mfWrites,
   train,
   test: false,

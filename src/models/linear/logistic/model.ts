@@ -16,6 +16,7 @@ import { jointOnly, refuseWeights, solveIndependent } from '../shared/independen
 import { placeSoftmax, placeWeights, predictWith } from '../mlr/predict.ts';
 import type { Session, TrainRequest } from '../../contract/model.ts';
 import { lossesNeed, solveLosses, type Solved } from './solve.ts';
+import { canSpread } from './solver/layout.ts';
 import { tensorAt } from '../../contract/begin.ts';
 import { requireTwoClasses } from '../../contract/labels.ts';
 import { columnFacts, defineModel, type Learnt } from '../../contract/define.ts';
@@ -174,6 +175,7 @@ export const logistic = defineModel({
   },
   needs: (sketched, { l1Ratio: alpha, path, intercept, standardize }) =>
     lossesNeed(sketched, { alpha, path, intercept, standardize }),
+  spreads: canSpread,
   state: logisticState,
   perColumn: {},
   train: estimating(

@@ -306,6 +306,7 @@ export const mlr = defineModel({
     const cut = { options: { intercept, method }, partitions };
     return momentBytes(sketched) + bufferBytes(mlrBatch, sketched, cut);
   },
+  spreads: canSpread,
   state: mlrState,
   perColumn: { byClass: true },
   train: estimating(

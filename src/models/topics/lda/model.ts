@@ -255,6 +255,7 @@ export const lda = defineModel({
   everyday: ['topics', 'passes', 'page'],
   input: 'corpus',
   partitions: gridMin,
+  spreads: () => true,
   mustNotSpill: ({ topics }) => (topics === 'auto' ? '--topics auto keeps documents' : undefined),
   defaultPasses,
   startsAnew: ({ topics }) =>
