@@ -52,7 +52,7 @@ export const program = defineRows({
       columns,
       access: 'rows',
       cacheRows,
-      initial: (_, prng) => Array.from({ length: columns }, () => prng.uniform() - 0.5),
+      initial: (_, prng) => new Float32Array(columns).map(() => prng.uniform() - 0.5),
     },
   ],
   reads: (ctx) => ({ vectors: triplesOf(ctx).flat() }),
