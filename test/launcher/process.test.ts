@@ -120,6 +120,17 @@ test('train: what one process has no memory for, several train', async () => {
   await noOrphan(run, 4);
 });
 
+test('train: processes that are too few for a training are followed by more', async () => {
+  const { code, out, err } = await startLaunch('train mlr growing --threads 1 --details').ended;
+  assert.is(code, 0, err);
+  assert.is(out.match(/^mlr on 4 hosts/gm)?.length, 1, out);
+  assert.equal(err.match(/\d processes train it/g), [
+    '2 processes train it',
+    '4 processes train it',
+  ]);
+  assert.not(err.includes('ERR_LIMIT'), err);
+});
+
 test('--local: Ctrl-C, twice for one that does not listen; and SIGKILL of the launcher', async () => {
   const once = startLaunch('launch --local 2 -- train mlr endless');
   await once.seen('[0 localhost] [worker 0] all met');

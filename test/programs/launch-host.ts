@@ -115,6 +115,11 @@ const acts: Readonly<Record<string, (hooks: JobHooks) => Promise<void>>> = {
       ? Promise.resolve()
       : Promise.reject(new SystemError('ERR_LIMIT', message, { hosts: 3 }));
   },
+  /** It asks for twice as many processes until there are four. */
+  growing() {
+    const lack = new SystemError('ERR_LIMIT', 'it needs more memory', { hosts: 2 * size });
+    return size < 4 ? Promise.reject(lack) : Promise.resolve();
+  },
   data() {
     const fault = new SystemError('ERR_DATA', 'train.csv:3:7: expected a number\nfound "x"');
     // The others see it first: their connections end.
@@ -124,12 +129,14 @@ const acts: Readonly<Record<string, (hooks: JobHooks) => Promise<void>>> = {
 };
 
 let open: readonly Socket[] = [];
+let size = 1;
 
 async function runJob(job: Job, hooks: JobHooks): Promise<JobDone> {
   const place = job.command === 'train' ? job.cluster : undefined;
   const data = 'data' in job ? job.data : [];
   const threads = 'threads' in job ? job.threads : 0;
   const rank = place?.rank ?? 0;
+  size = place?.size ?? 1;
   say(`pid ${rank} ${process.pid} ${process.ppid}`);
   hooks.onEvent({ kind: 'facts', text: `facts of ${rank}` });
   if (place !== undefined) {
