@@ -1,132 +1,172 @@
-// Large models on 1, 2 and 4 hosts of this machine, a thread each: what each host takes of the memory, and all of them of the
-// processors' time. The data are made, and random: their sizes matter.
+// Large models on 1, 2 and 4 hosts of this machine: the memory of each host, and the processor time of all. It needs 24 GB
+// of memory and 20 GB of disk.
 //
-//   mf          factors of users and items, most of which have one or two ratings
-//   lda         counts of words by topic
-//   logistic    weights of columns, most of which no row has
-//   mlr         weights of columns for each of 20 classes
-//   trillion    lda with a million topics and a million words, on 4 hosts
+//   shares      one model on each number of hosts
+//   largest     a model that one host refuses; 1.8 times as large on two hosts, and 3.3 times on four
+//   trillion    lda with a million topics and a million words, on four hosts
 //
-// PERPETUUM_BENCH_ROWS chooses some of them, with commas; PERPETUUM_BENCH_TOKENS is the size of the last, in tokens.
-import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+// PERPETUUM_BENCH_ROWS chooses some tables or models, with commas: `largest,mf` is the largest mf alone.
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
-import { createPrng } from '../src/base/prng.ts';
 import { closeFile } from '../src/data/safetensors.ts';
 import { parseCard } from '../src/models/contract/card.ts';
 import { openTensors } from '../src/models/contract/filed-rows.ts';
 import { digits, parameter, smoke, table } from './bench.ts';
-import { run } from './command.ts';
-import type { Usage } from './programs/usage.ts';
+import { documents, longTail, randomRows, ratings } from './large/data.ts';
+import { built, trainOn, type Used } from './large/hosts.ts';
 
-const here = (file: string) => fileURLToPath(new URL(`./${file}`, import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-large-'));
-const out = join(folder, 'model');
-const { below } = createPrng(1);
+const data = join(folder, 'data');
 
-const chunkLines = 50_000;
+/** A training of some size. `args` writes its data. */
+type Kind = { readonly unit: string; readonly size: number; args(size: number): readonly string[] };
 
-/** Writes a file, some lines at a time. */
-function write(name: string, lines: number, lineOf: (line: number) => string): string {
-  const path = join(folder, name);
-  for (let first = 0; first < lines; first += chunkLines) {
-    const length = Math.min(chunkLines, lines - first);
-    appendFileSync(path, Array.from({ length }, (_, i) => `${lineOf(first + i)}\n`).join(''));
-  }
-  return path;
-}
+const words = (line: string) => line.split(' ');
 
-/** `count` ascending numbers up to `most`, each with a value of its own. */
-function entries(count: number, most: number, valueOf: () => number): string {
-  const width = Math.floor(most / count);
-  return Array.from(
-    { length: count },
-    (_, i) => `${1 + i * width + below(width)}:${valueOf()}`,
-  ).join(' ');
-}
+const program = (vectors: number, rows: number) => [
+  built('large-table.js'),
+  randomRows(data, { rows, columns: 50, classes: 2, value: 1 }),
+  ...words(`--vectors ${vectors} --consistency bsp`),
+];
 
-/** Documents of 50 different words, 4 tokens of each on average. */
-const documents = (name: string, tokens: number, words: number) =>
-  write(name, Math.ceil(tokens / 200), () => `0 ${entries(50, words, () => 1 + below(7))}`);
-
-type Used = { readonly hosts: readonly number[]; readonly seconds: number };
-
-/** Trains on so many hosts; returns the memory of each, the largest first, and the processor time of all processes. */
-function train(hosts: number, args: readonly string[]): Used {
-  const usage = mkdtempSync(join(folder, 'usage-'));
-  const job = ['train', ...args, '--threads', '1', '--out', out, '--json', '--quiet'];
-  const line = hosts === 1 ? job : ['launch', '--local', String(hosts), '--', ...job];
-  const node = ['--import', pathToFileURL(here('usage.js')).href, here('cli.js')];
-  const done = run(process.execPath, [...node, ...line], { PERPETUUM_BENCH_USAGE: usage });
-  if (done.failed) throw new Error(`perpetuum ${line.join(' ')}: ${done.output.slice(-2000)}`);
-  const all = readdirSync(usage).map(
-    (file) => JSON.parse(readFileSync(join(usage, file), 'utf8')) as Usage,
-  );
-  // The process that starts the hosts takes less than any of them.
-  const bytes = all.map((own) => own.bytes).sort((a, b) => b - a);
-  return { hosts: bytes.slice(0, hosts), seconds: all.reduce((sum, own) => sum + own.seconds, 0) };
-}
-
-const megabytes = (bytes: readonly number[]) =>
-  bytes.map((own) => (own / 1e6).toFixed(0)).join(', ');
-
-const chosen = process.env['PERPETUUM_BENCH_ROWS']?.split(',');
-const isChosen = (name: string) => chosen?.includes(name) ?? true;
-
-const size = parameter('size', 2000, 3_000_000);
-const models: Readonly<Record<string, () => readonly string[]>> = {
-  mf() {
-    const ratings = write(
-      'ratings.txt',
-      size,
-      (i) => `${i % (size / 2)} ${below(size / 2)} ${1 + below(5)}`,
-    );
-    return ['mf', ratings, '--rank', '32', '--passes', '2'];
+const shares: Readonly<Record<string, Kind>> = {
+  mf: {
+    unit: 'users with 10 ratings of 100,000 items, rank 256, 5 passes',
+    size: 1_000_000,
+    args: (users) => [
+      'mf',
+      ratings(data, { count: 10 * users, users, items: users / 10 }),
+      ...words('--rank 256 --passes 5'),
+    ],
   },
-  lda() {
-    const corpus = documents('documents.svm', 4 * size, size);
-    return ['lda', corpus, '--topics', String(parameter('topics', 20, 10_000)), '--passes', '2'];
+  lda: {
+    unit: 'tokens of a million words, 1,000 topics, 5 passes',
+    size: 40_000_000,
+    args: (tokens) => [
+      'lda',
+      documents(data, { tokens, words: tokens / 40 }),
+      ...words('--topics 1000 --passes 5'),
+    ],
   },
-  logistic() {
-    const rows = write(
-      'rows.svm',
-      size / 20,
-      () => `${below(2)} ${entries(50, 2 * size, () => 1)}`,
-    );
-    return ['logistic', rows, '--lambda', '1e-4'];
+  logistic: {
+    unit: 'entries in 40 million columns, of which 8.8 million occur',
+    size: 10_000_000,
+    args: (entries) => [
+      'logistic',
+      randomRows(data, { rows: entries / 50, columns: 4 * entries, classes: 2, value: 1 }),
+      ...words('--lambda 1e-4'),
+    ],
   },
-  mlr() {
-    const rows = write(
-      'classes.svm',
-      size / 150,
-      () => `${below(20)} ${entries(50, size / 15, () => 0.14)}`,
-    );
-    return ['mlr', rows, '--lambda', '1e-4'];
+  mlr: {
+    unit: 'entries in 200,000 columns, 20 classes',
+    size: 1_000_000,
+    args: (entries) => [
+      'mlr',
+      randomRows(data, { rows: entries / 50, columns: entries / 5, classes: 20, value: 0.14 }),
+      ...words('--lambda 1e-4'),
+    ],
+  },
+  program: {
+    unit: 'rows of 256 numbers in a table',
+    size: 2_000_000,
+    args: (vectors) => program(vectors, vectors / 10),
   },
 };
 
-function measureModels(): void {
-  const rows = Object.entries(models).flatMap(([name, make]) => {
-    if (!isChosen(name)) return [];
-    const args = make();
-    return [1, 2, 4].map((hosts) => {
-      process.stderr.write(`${name} on ${hosts} …\n`);
-      const used = train(hosts, args);
-      return [
-        args.filter((arg) => !arg.includes('/')).join(' '),
-        String(hosts),
-        megabytes(used.hosts),
-        digits(used.seconds),
-      ];
-    });
+/** Sizes that one host has no memory for. */
+const largest: Readonly<Record<string, Kind>> = {
+  mf: {
+    unit: 'users, rank 512',
+    size: 1_930_000,
+    args: (users) => [
+      'mf',
+      ratings(data, { count: users, users, items: 1000 }),
+      ...words('--rank 512 --passes 1'),
+    ],
+  },
+  lda: {
+    unit: 'tokens of a million words, 1,000 topics',
+    size: 160_000_000,
+    args: (tokens) => [
+      'lda',
+      documents(data, { tokens, words: Math.min(tokens, 1_000_000) }),
+      ...words('--topics 1000 --passes 1 --window 100000'),
+    ],
+  },
+  logistic: {
+    unit: 'columns that occur',
+    size: 28_000_000,
+    args: (columns) => ['logistic', longTail(data, columns), ...words('--lambda 1e-4 --passes 2')],
+  },
+  program: {
+    unit: 'rows of 256 numbers in a table',
+    size: 4_200_000,
+    args: (vectors) => program(vectors, 1000),
+  },
+};
+
+const chosen = process.env['PERPETUUM_BENCH_ROWS']?.split(',') ?? [];
+/** True if `name` is chosen, or no other name of its list is. */
+const isChosen = (name: string, list: readonly string[]) =>
+  chosen.includes(name) || !chosen.some((other) => list.includes(other));
+const chosenOf = (kinds: typeof shares) =>
+  Object.entries(kinds).filter(([name]) => isChosen(name, Object.keys(shares)));
+
+const megabytes = (bytes: readonly number[]) =>
+  bytes.map((own) => (own / 1e6).toFixed(0)).join(', ');
+const count = (value: number) => value.toLocaleString('en-US');
+
+/** A size that takes no time and no memory: its run measures what processes take by themselves. */
+const tiny = 4000;
+
+/** The bound on each host's memory: 1.3 times its share of model and data, and 250 MB. */
+const boundOf = (bytes: number, hosts: number) => (1.3 * bytes) / hosts + 250e6;
+
+function measureShares(): void {
+  const casts = smoke ? [1, 2] : [1, 2, 4];
+  const onAll = (args: readonly string[]) => casts.map((hosts) => trainOn(hosts, args, folder));
+  const rows = chosenOf(shares).flatMap(([name, { unit, size, args }]) => {
+    const starts = onAll(args(tiny));
+    const used = onAll(args(parameter('size', 2 * tiny, size)));
+    const work = used.map(({ seconds }, i) => seconds - starts[i]!.seconds);
+    const held = used[0]!.bytes[0]! - starts[0]!.bytes[0]!;
+    return used.map(({ bytes, done }, i) => [
+      i === 0 ? `${name}: ${count(size)} ${unit}` : '',
+      String(casts[i]),
+      megabytes(bytes),
+      megabytes([boundOf(held, casts[i]!)]),
+      digits(work[i]!),
+      digits(work[i]! / work[0]!),
+      done?.modelHash.slice(0, 8) ?? 'refused',
+    ]);
   });
-  if (rows.length === 0) return;
-  table('Memory of each host, and processor time of all', ['', 'hosts', 'MB', 's'], rows);
+  const header = ['', 'hosts', 'MB of each', 'bound', 's', '× one host', 'model'];
+  table('Memory of each host, and processor time of all without their start', header, rows);
+}
+
+const cellsOf = ({ done, bytes, seconds }: Used) =>
+  done === undefined ? ['refused', ''] : [megabytes(bytes), digits(seconds)];
+
+function measureLargest(): void {
+  const casts = [
+    { hosts: 1, times: 1 },
+    { hosts: 2, times: 1.8 },
+    { hosts: 4, times: 3.3 },
+  ].slice(smoke ? -1 : 0);
+  const rows = chosenOf(largest).flatMap(([name, { unit, size, args }]) =>
+    casts.map(({ hosts, times }) => {
+      const own = Math.round(times * parameter('size', tiny, size));
+      const used = trainOn(hosts, args(own), folder);
+      return [`${name}: ${count(own)} ${unit}`, String(hosts), ...cellsOf(used)];
+    }),
+  );
+  table('Models that one host has no memory for', ['', 'hosts', 'MB of each', 's'], rows);
 }
 
 /** Counts that are not 0 in the saved model. */
-function countsOf(model: string): number {
+function savedCounts(): number {
+  const model = join(folder, 'model');
   const { card } = parseCard(model, readFileSync(join(model, 'model.json'), 'utf8'));
   const { files, tensors } = openTensors(model, card);
   files.forEach(closeFile);
@@ -134,23 +174,21 @@ function countsOf(model: string): number {
 }
 
 function measureTrillion(): void {
-  if (!isChosen('trillion')) return;
   const most = parameter('topics and words', 1000, 1_000_000);
-  const tokens = smoke ? 20_000 : Number(process.env['PERPETUUM_BENCH_TOKENS'] ?? 2e7);
-  const corpus = documents('many.svm', tokens, most);
+  const tokens = parameter('tokens', 20_000, 200_000_000);
   // One window: each of them sends all words round.
-  const options = ['--topics', String(most), '--passes', '1', '--window', '100000'];
-  const used = train(4, ['lda', corpus, ...options]);
-  const row = [tokens, most * most, countsOf(out)].map((count) => count.toLocaleString('en-US'));
-  const header = ['tokens', 'topics × words', 'counts that are not 0', 'MB of each host', 's'];
-  table('A million topics × a million words, on 4 hosts', header, [
-    [...row, megabytes(used.hosts), digits(used.seconds)],
-  ]);
+  const options = words(`--topics ${most} --passes 1 --window 100000`);
+  const used = trainOn(4, ['lda', documents(data, { tokens, words: most }), ...options], folder);
+  const sizes = [tokens, most * most, used.done ? savedCounts() : 0].map(count);
+  const header = ['tokens', 'topics × words', 'counts that are not 0', 'MB of each', 's'];
+  table('A million topics × a million words, on 4 hosts', header, [[...sizes, ...cellsOf(used)]]);
 }
 
+const tables = { shares: measureShares, largest: measureLargest, trillion: measureTrillion };
 try {
-  measureModels();
-  measureTrillion();
+  for (const [name, measure] of Object.entries(tables)) {
+    if (isChosen(name, Object.keys(tables))) measure();
+  }
 } finally {
   rmSync(folder, { recursive: true });
 }
