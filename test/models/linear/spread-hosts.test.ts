@@ -7,7 +7,7 @@ import { some } from '../../helpers/long.ts';
 import { goOn, jobOf, takeAll, trainAt } from '../../helpers/resumed.ts';
 import { smallData } from '../../helpers/small-data.ts';
 
-const { broad, broadClasses } = smallData('spread-hosts');
+const { broad, broadClasses, sparse } = smallData('spread-hosts');
 
 const train = (line: string, threads: readonly number[]) =>
   trainAt(jobOf(line), { threads }, () => ({}));
@@ -19,7 +19,7 @@ const lines = [
   `svm ${broadClasses} --calibration-folds 0`,
 ];
 
-for (const line of some(lines, 2)) {
+for (const line of some(lines, 3)) {
   const [model] = line.split(' ');
   test(`spread vectors: ${model} begins at the weights of a saved model`, () =>
     withFolder(async (folder) => {
@@ -41,5 +41,12 @@ for (const line of some(lines, 2)) {
     assert.is((await goOn(fine, { threads: [1] }, later.states[0]!)).modelHash, done.modelHash);
   });
 }
+
+test('logistic has the same bits on one host and on several by default, with any number of columns', async () => {
+  for (const data of [sparse, broad]) {
+    const { modelHash } = await train(`logistic ${data}`, [1]);
+    assert.is((await train(`logistic ${data}`, [2, 1])).modelHash, modelHash, data);
+  }
+});
 
 test.run();

@@ -17,6 +17,7 @@ import {
   namesOf,
   narrowMax,
   results,
+  spreadMin,
   widthOf,
   type LogisticOptions,
 } from './solver/layout.ts';
@@ -25,16 +26,16 @@ import { logisticSolve } from './solver/program.ts';
 type Request = Pick<TrainRequest<Samples>, 'data' | 'seed' | 'audit' | 'partitions'>;
 
 /**
- * On several hosts partitions are those by which rows were shared out; one host has few where each needs vectors of
- * all features.
+ * On several hosts partitions are those by which rows were shared out, and one host takes as many, for the same bits.
+ * It takes few where each partition needs much memory: for the second moments of L1, or whole vectors of many columns.
  */
 function cutOf(
   world: World,
   { data, partitions }: Pick<Request, 'data' | 'partitions'>,
-  options: Pick<LogisticOptions, 'isSpread'>,
+  options: Pick<LogisticOptions, 'alpha' | 'isSpread'>,
 ): number {
   if (partitions !== undefined) return partitions;
-  const isLight = data.columns < narrowMax || options.isSpread;
+  const isLight = options.isSpread || data.columns < (options.alpha > 0 ? narrowMax : spreadMin);
   return world.size > 1 || isLight ? partitionsFor(world) : lanesOf(data);
 }
 

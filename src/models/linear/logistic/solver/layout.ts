@@ -161,7 +161,7 @@ function isWide({ data }: Pick<Setup<unknown>, 'data'>): boolean {
 }
 
 /** Least number of columns for spread vectors: with fewer, vectors that lie with the scheduler take less time. */
-const spreadMin = 1 << 14;
+export const spreadMin = 1 << 14;
 export const isBroad = ({ storage, columns }: Samples): boolean =>
   storage === 'csr' && columns >= spreadMin;
 export const canSpread = (data: Samples): boolean => isBroad(data) && isWide({ data });
