@@ -3,7 +3,7 @@
 //   mark    bits of the columns that a partition's rows have ──▶ all hosts
 //   share   each column gets an owner among the partitions with its bit; numbers of columns by owner ──▶ all hosts
 import type { Samples } from '../../../data/dataset.ts';
-import type { BufferSpec, PushContext, Setup } from '../../../program/program.ts';
+import type { PushContext, Setup } from '../../../program/program.ts';
 
 /** The context of a push, whatever its program is. */
 export type Push = Pick<
@@ -26,17 +26,18 @@ export type Push = Pick<
 /** Rows of a partition: their directory (assembly/data.ts). */
 type Rows = { readonly directory: number; readonly count: number };
 
+const marksBuffer = 'out';
 const wordsOf = (data: unknown): number => Math.ceil((data as Samples).columns / 32);
 
-/** Bits of the columns that each partition's rows have, and numbers of these columns by owner. */
-export function spreadBuffers({
-  data,
-  partitions,
-}: Pick<Setup<unknown>, 'data' | 'partitions'>): readonly [BufferSpec, BufferSpec] {
-  return [
-    { name: 'marks', bytes: partitions * wordsOf(data) * 4 },
-    { name: 'counts', bytes: partitions ** 2 * 4 },
-  ];
+/**
+ * Bits of the columns that each partition's rows have, and numbers of these columns by owner. Every host has all marks,
+ * 2 bytes a column, so they lie in the buffer that later has the result.
+ */
+export function spreadBuffers({ data, partitions }: Pick<Setup<unknown>, 'data' | 'partitions'>) {
+  return {
+    marks: { name: marksBuffer, bytes: partitions * wordsOf(data) * 4 },
+    counts: { name: 'counts', bytes: partitions ** 2 * 4 },
+  };
 }
 
 /** Entries of one kernel call: about a millisecond. */
@@ -62,13 +63,16 @@ function eachRun(ctx: Push, { directory, count }: Rows, use: (at: number, count:
   end();
 }
 
+const marksOf = (ctx: Push, partition: number): number =>
+  ctx.buffer(marksBuffer) + partition * wordsOf(ctx.data) * 4;
+
 /** Marks the columns of a partition's rows, for all hosts. */
 export function markColumns(ctx: Push, partition: number, rows: Rows): void {
   const bytes = wordsOf(ctx.data) * 4;
-  const marks = ctx.buffer('marks') + partition * bytes;
+  const marks = marksOf(ctx, partition);
   ctx.arena.wipe(marks, bytes);
   eachRun(ctx, rows, (at, count) => void ctx.kernels.occurring_mark(count, at, marks));
-  ctx.share('marks', partition * bytes, bytes);
+  ctx.share(marksBuffer, partition * bytes, bytes);
 }
 
 /** Owner of a column: a partition with the column's bit in its word of marks. Common columns get different owners. */
@@ -138,7 +142,7 @@ function shareOut(ctx: Push, partition: number, both: Int32Array, owners: Int32A
   const taken = new Int32Array(partitions);
   const common = new Int32Array(partitions);
   const words = new Uint32Array(partitions);
-  const marks = arena.u32.subarray(ctx.buffer('marks') / 4);
+  const marks = arena.u32.subarray(ctx.buffer(marksBuffer) / 4);
   let next = 0;
   for (let word = 0; word < both.length; word++) {
     const own = marks[partition * both.length + word]!;
@@ -163,15 +167,16 @@ function shareOut(ctx: Push, partition: number, both: Int32Array, owners: Int32A
 
 const total = (counts: Int32Array): number => counts.reduce((sum, count) => sum + count, 0);
 
-/** Shares out the columns of a partition's rows, and renumbers the entries. All hosts must have the marks. */
-export function shareColumns(ctx: Push, partition: number, rows: Rows): void {
+/** Scratch of `shareOne`: numbers of marked columns before each word of marks, and the new places of these columns. */
+type Scratch = { readonly before: number; readonly places: Int32Array };
+
+function shareOne(ctx: Push, partition: number, rows: Rows, { before, places }: Scratch): void {
   const { arena, kernels, partitions } = ctx;
   const { i32 } = arena;
   const words = wordsOf(ctx.data);
-  const marks = ctx.buffer('marks') + partition * words * 4;
-  const before = ctx.array('i32', words).byteOffset;
+  const marks = marksOf(ctx, partition);
   const all = kernels.occurring_count(words, marks, before);
-  const [both, owners] = [ctx.array('i32', words), ctx.array('i32', all)];
+  const [both, owners] = [new Int32Array(words), new Int32Array(all)];
   const { taken, common } = shareOut(ctx, partition, both, owners);
   const own = all - total(taken);
   taken[partition] = own;
@@ -184,8 +189,7 @@ export function shareColumns(ctx: Push, partition: number, rows: Rows): void {
   const ids = ctx.pieces('numbers').make(partition, (own + shared + entries) * 4) / 4;
   const lists = common.map((_, p) => ids + own + total(common.subarray(0, p)));
   const next = common.map((_, owner) => startOf(ctx, partition, owner));
-  const places = ctx.array('i32', all);
-  const words32 = arena.u32.subarray(ctx.buffer('marks') / 4);
+  const words32 = arena.u32.subarray(ctx.buffer(marksBuffer) / 4);
   let [column, met] = [0, 0];
   for (let word = 0; word < words; word++) {
     for (let left = words32[partition * words + word]!; left !== 0; left &= left - 1) {
@@ -204,4 +208,17 @@ export function shareColumns(ctx: Push, partition: number, rows: Rows): void {
   }
   const to = (ids + own + shared) * 4;
   renumber(ctx, rows, { marks, before, places: places.byteOffset, to });
+}
+
+/** Shares out the columns of the rows of some partitions, and renumbers the entries. All hosts must have the marks. */
+export function shareColumns(
+  ctx: Push,
+  own: readonly number[],
+  rowsOf: (partition: number) => Rows,
+): void {
+  const words = wordsOf(ctx.data);
+  const before = ctx.array('i32', words).byteOffset;
+  const counts = own.map((p) => ctx.kernels.occurring_count(words, marksOf(ctx, p), before));
+  const places = ctx.array('i32', Math.max(0, ...counts));
+  for (const p of own) shareOne(ctx, p, rowsOf(p), { before, places });
 }

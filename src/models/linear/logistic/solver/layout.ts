@@ -280,6 +280,7 @@ export function logisticBuffers(setup: Setup<LogisticOptions>): readonly BufferS
   const { alpha, path, classes, machines = 1, loss } = options;
   const k = momentsMax(setup);
   const spread = isSpread(setup);
+  const { marks, counts } = spreadBuffers(setup);
   return [
     { name: 'directory', bytes: directoryBytes(data) },
     // Scores, and curvatures.
@@ -305,8 +306,8 @@ export function logisticBuffers(setup: Setup<LogisticOptions>): readonly BufferS
     { name: 'picks', bytes: spread && alpha > 0 ? partitions * picksLine : 0 },
     { name: 'block', bytes: alpha > 0 ? blockBytes(k) + 4 * strideOf(k) * 8 : 0 },
     { name: 'vectors', bytes: namesOf(options).names.length * bytes },
-    ...(spread ? spreadBuffers(setup) : []),
-    { name: 'out', bytes: outBytes(setup) },
+    counts,
+    { name: 'out', bytes: Math.max(outBytes(setup), spread ? marks.bytes : 0) },
     { name: 'results', bytes: results.rowBytes },
     { name: 'facts', bytes: Math.max(machines, path) * facts.rowBytes },
   ];

@@ -294,11 +294,11 @@ function writeResults(ctx: Scheduler, { found, exhausted, passes }: State): void
 function* open(ctx: Scheduler): Phases<void> {
   yield* everyPartition(ctx, { kind: 'open' });
   if (!isSpread(ctx)) return;
-  // No partition writes the weights of columns that no row has.
-  ctx.arena.clear(ctx.buffer('out'), outBytes(ctx));
-  const [marks, counts] = spreadBuffers(ctx);
+  const { marks, counts } = spreadBuffers(ctx);
   ctx.share(marks.name, 0, marks.bytes);
   yield* everyPartition(ctx, { kind: 'share' });
+  // No partition writes the weights of columns that no row has.
+  ctx.arena.wipe(ctx.buffer('out'), outBytes(ctx));
   ctx.share(counts.name, 0, counts.bytes);
   yield* everyPartition(ctx, { kind: 'make' });
   yield* everyPartition(ctx, { kind: 'link' });

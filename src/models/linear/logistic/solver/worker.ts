@@ -470,7 +470,6 @@ function round(ctx: Push, p: number, { pass, round: turn, rounds, ...of }: Of<'r
 
 const phases = {
   open: { run: open, writes: ['sums'] },
-  share: { run: (ctx: Push, p: number) => shareColumns(ctx, p, rowsOf(ctx, p)), writes: [] },
   make: { run: make, writes: [] },
   link: { run: link, writes: [] },
   begin: { run: begin, writes: ['sums'] },
@@ -496,6 +495,10 @@ export function pushLogistic(ctx: Push, work: Work): Answer {
   // For all rows at once; on one host, so that nothing has to be shared.
   if (work.kind === 'cycles') return [[turnCycles(ctx, work)]];
   const own = Array.from({ length: work.last - work.first }, (_, i) => work.first + i);
+  if (work.kind === 'share') {
+    shareColumns(ctx, own, (p) => rowsOf(ctx, p));
+    return [];
+  }
   if (work.kind === 'make') {
     const columns = Math.max(0, ...own.map((p) => startOf(ctx, p, ctx.partitions)));
     ctx.state.work = ctx.arena.allocate(workBytes(ctx, columns));
