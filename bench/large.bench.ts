@@ -6,18 +6,19 @@
 //   trillion    lda with a million topics and a million words, on four hosts
 //
 // PERPETUUM_BENCH_ROWS chooses some tables or models, with commas: `largest,mf` is the largest mf alone.
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { closeFile } from '../src/data/safetensors.ts';
 import { parseCard } from '../src/models/contract/card.ts';
 import { openTensors } from '../src/models/contract/filed-rows.ts';
 import { digits, parameter, smoke, table } from './bench.ts';
+import { run } from './command.ts';
 import { documents, longTail, randomRows, ratings } from './large/data.ts';
 import { built, trainOn, type Used } from './large/hosts.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-large-'));
-const data = join(folder, 'data');
+const [data, model] = [join(folder, 'data'), join(folder, 'model')];
 
 /** A training of some size. `args` writes its data. */
 type Kind = { readonly unit: string; readonly size: number; args(size: number): readonly string[] };
@@ -96,12 +97,12 @@ const largest: Readonly<Record<string, Kind>> = {
   },
   logistic: {
     unit: 'columns that occur',
-    size: 28_000_000,
+    size: 28_700_000,
     args: (columns) => ['logistic', longTail(data, columns), ...words('--lambda 1e-4 --passes 2')],
   },
   program: {
     unit: 'rows of 256 numbers in a table',
-    size: 4_200_000,
+    size: 3_200_000,
     args: (vectors) => program(vectors, 1000),
   },
 };
@@ -148,6 +149,18 @@ function measureShares(): void {
 const cellsOf = ({ done, bytes, seconds }: Used) =>
   done === undefined ? ['refused', ''] : [megabytes(bytes), digits(seconds)];
 
+/** A process that recommends with the saved model of so many users. */
+function measureService(users: number): void {
+  const { output, failed } = run(process.execPath, [built('recommender.js'), model, `${users}`]);
+  if (failed) throw new Error(output);
+  const { bytes, ms } = JSON.parse(output) as { readonly bytes: number; readonly ms: number };
+  const saved = readdirSync(model).reduce((sum, file) => sum + statSync(join(model, file)).size, 0);
+  const header = ['MB of the model', 'MB of the process', 'ms for a user, median'];
+  table('A service with the largest mf', header, [
+    [megabytes([saved]), megabytes([bytes]), digits(ms)],
+  ]);
+}
+
 function measureLargest(): void {
   const casts = [
     { hosts: 1, times: 1 },
@@ -158,6 +171,7 @@ function measureLargest(): void {
     casts.map(({ hosts, times }) => {
       const own = Math.round(times * parameter('size', tiny, size));
       const used = trainOn(hosts, args(own), folder);
+      if (name === 'mf' && hosts === 4 && used.done) measureService(own);
       return [`${name}: ${count(own)} ${unit}`, String(hosts), ...cellsOf(used)];
     }),
   );
@@ -166,7 +180,6 @@ function measureLargest(): void {
 
 /** Counts that are not 0 in the saved model. */
 function savedCounts(): number {
-  const model = join(folder, 'model');
   const { card } = parseCard(model, readFileSync(join(model, 'model.json'), 'utf8'));
   const { files, tensors } = openTensors(model, card);
   files.forEach(closeFile);

@@ -4,7 +4,8 @@ import { createPrng } from '../../src/base/prng.ts';
 
 const { below } = createPrng(1);
 
-const chunkLines = 50_000;
+/** Lines that are written at once: few, so that their texts are collected while they are young. */
+const chunkLines = 200;
 /** Entries of a row or a document. */
 const each = 50;
 
