@@ -71,20 +71,56 @@ export function gram_correlate(n: i32, centred: i32, ridge: f64, slack: f64, G: 
   }
 }
 
+/**
+ * The cell at byte j of `row`, less the product of the cells before it with those of `other`. `sum` has the products
+ * of the whole pairs of cells.
+ */
+// @ts-ignore: decorator
+@inline
+function restOf(row: usize, other: usize, j: usize, sum: v128): f64 {
+  const value = load<f64>(row + j) - f64x2.extract_lane(sum, 0) - f64x2.extract_lane(sum, 1);
+  return j & 8 ? value - load<f64>(row + j - 8) * load<f64>(other + j - 8) : value;
+}
+
+/**
+ * The cells of L before byte `end`, in the four rows from `a` on. A single row would wait for each of its additions;
+ * its cells have the same bits.
+ */
+function choleskyFour(bytes: usize, end: usize, other: usize, a: usize): void {
+  const b = a + bytes, c = b + bytes, d = c + bytes;
+  for (let j: usize = 0; j < end; j += 8, other += bytes) {
+    let e = f64x2.splat(0), f = e, g = e, h = e;
+    for (let k: usize = 0; k + 16 <= j; k += 16) {
+      const x = v128.load(other + k);
+      e = f64x2.add(e, f64x2.mul(v128.load(a + k), x));
+      f = f64x2.add(f, f64x2.mul(v128.load(b + k), x));
+      g = f64x2.add(g, f64x2.mul(v128.load(c + k), x));
+      h = f64x2.add(h, f64x2.mul(v128.load(d + k), x));
+    }
+    const pivot = load<f64>(other + j);
+    store<f64>(a + j, restOf(a, other, j, e) / pivot);
+    store<f64>(b + j, restOf(b, other, j, f) / pivot);
+    store<f64>(c + j, restOf(c, other, j, g) / pivot);
+    store<f64>(d + j, restOf(d, other, j, h) / pivot);
+  }
+}
+
 /** A ← L with L Lᵀ = A. Returns 0, or 1 + the number of the row whose pivot is not positive. */
 export function cholesky(n: i32, A: usize): i32 {
   const bytes = <usize>n << 3;
-  for (let i: usize = 0; i < bytes; i += 8) {
+  for (let i: usize = 0, done: usize = 0; i < bytes; i += 8) {
     const row = A + i * <usize>n;
-    for (let j: usize = 0; j <= i; j += 8) {
+    if (i % 32 == 0) {
+      done = i + 32 <= bytes ? i : 0;
+      choleskyFour(bytes, done, A, row);
+    }
+    for (let j = done; j <= i; j += 8) {
       const other = A + j * <usize>n;
       let sum = f64x2.splat(0);
-      let k: usize = 0;
-      for (; k + 16 <= j; k += 16) {
+      for (let k: usize = 0; k + 16 <= j; k += 16) {
         sum = f64x2.add(sum, f64x2.mul(v128.load(row + k), v128.load(other + k)));
       }
-      let value = load<f64>(row + j) - f64x2.extract_lane(sum, 0) - f64x2.extract_lane(sum, 1);
-      for (; k < j; k += 8) value -= load<f64>(row + k) * load<f64>(other + k);
+      const value = restOf(row, other, j, sum);
       if (j < i) store<f64>(row + j, value / load<f64>(other + j));
       else if (value > 0) store<f64>(row + i, sqrt(value));
       else return 1 + <i32>(i >>> 3);
