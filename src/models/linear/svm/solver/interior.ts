@@ -80,7 +80,7 @@ export function sumRight(ctx: Scheduler, { number }: Numbered): void {
   kernels.f64_axpy(d * cells, -penaltyFactor(ctx), weightsOf(ctx, shape, number), r);
 }
 
-/** Factorizes a problem's system, and its right side; false if rounding errors leave no solution. */
+/** Factorizes a problem's system; false if rounding errors leave no solution. */
 export function factorize(ctx: Scheduler, { number }: Numbered): boolean {
   const { kernels, arena, partitions, options } = ctx;
   const shape = shapeOf(ctx);
@@ -88,7 +88,6 @@ export function factorize(ctx: Scheduler, { number }: Numbered): boolean {
   const l2 = penaltyFactor(ctx);
   const G = gramOf(ctx, number);
   kernels.f64_sum_parts(gramBytes(shape) / 8, partitions, G, G);
-  sumRight(ctx, { number });
   if (together) return factorizeTogether(ctx, l2);
   const { f64 } = arena;
   for (let j = 0; j < length; j++) {
@@ -192,6 +191,7 @@ export function* goOn(ctx: Scheduler, paths: readonly Path[], steps: number): Ph
   yield* call(ctx, live, ({ step, mu }) => ({ part: 'system', step, mu }));
   for (const path of live) {
     path.step = 0;
+    sumRight(ctx, path);
     path.isLive = factorize(ctx, path);
     if (path.isLive) solve(ctx, path);
   }

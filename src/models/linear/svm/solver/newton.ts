@@ -129,9 +129,8 @@ export function* descend(ctx: Scheduler, paths: readonly Path[], steps: number):
   const isLast = steps + 1 === Math.min(stepsMax, ctx.options.passes) || ctx.ending;
   const shape = shapeOf(ctx);
   for (const path of live) {
-    if (shape.products) sumRight(ctx, path);
-    const isSolvable = shape.products || factorize(ctx, path);
-    path.isLive = isSolvable && !isLast && !isAtEnd(ctx, path);
+    sumRight(ctx, path);
+    path.isLive = !isLast && !isAtEnd(ctx, path) && (shape.products || factorize(ctx, path));
   }
   const others = live.filter((path) => path.isLive);
   if (others.length > 0) yield* goAlong(ctx, others);
