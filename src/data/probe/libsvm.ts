@@ -8,6 +8,8 @@ const SHOWN = 2000;
 const PAIR = /^\d+:[+-]?(\.?\d|nan|inf)[^:,;|]*$/i;
 /** A date and a time, which are no label with an entry: 2024-03-04 12:30 */
 const DAY = /^\s*\d{1,4}[-/.]\d{1,2}[-/.]\d{1,4},?[ \t]+\d{1,2}:\d{2}/;
+/** A label and five plain entries: the rest of such a line is not looked at, since it takes longer than to parse it. */
+const PLAIN = /^[+-]?\d[\d.]*(?: \d+:-?\d[\d.e-]*){5} /;
 const SIZES = /^\s*\d+\s+\d+\s+\d+\s*$/;
 /** Separator of the cells of a table without blanks. */
 const SEPARATOR = /[,;|]/;
@@ -28,6 +30,7 @@ export function wordLines(head: Head, most: number): HeadLine[] {
 /** Kind of a line: pairs, with a label or without, or one word, which may be a label. */
 function kindOf(line: HeadLine): 'pairs' | 'alone' | 'other' {
   if (DAY.test(line.text)) return 'other';
+  if (PLAIN.test(line.text)) return 'pairs';
   const [first = '', ...others] = wordsOf(line);
   const bare = /^(\d+|qid):/.test(first);
   const words = bare ? [first, ...others] : others;
@@ -51,7 +54,8 @@ function sizesOf(head: Head): HeadLine | undefined {
 export function libsvmEvidence(head: Head): string | null | undefined {
   const lines = wordLines(head, LOOKED_AT).slice(sizesOf(head) === undefined ? 0 : 1);
   // Lines with 12:30 alone are times, unless other lines have several entries.
-  if (lines.length > 1 && lines.slice(1).every(({ text }) => isMoment(text.trim()))) return null;
+  const isTime = ({ text }: HeadLine) => !PLAIN.test(text) && isMoment(text.trim());
+  if (lines.length > 1 && lines.slice(1).every(isTime)) return null;
   const kinds = lines.map(kindOf);
   const pairs = kinds.filter((kind) => kind === 'pairs').length;
   const others = kinds.filter((kind) => kind === 'other').length;
