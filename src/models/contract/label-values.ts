@@ -40,7 +40,9 @@ export async function rowsOfClasses(
   const own = new Array<number>(classes.length).fill(0);
   for (const block of blocks) {
     const [first, rows] = [block.target / 4, 'rows' in block ? block.rows : block.documents];
-    for (const label of arena.i32.subarray(first, first + rows)) {
+    // No iterator: this loop runs once, and so before V8 has compiled it.
+    for (let at = first; at < first + rows; at++) {
+      const label = arena.i32[at]!;
       if (label >= 0) own[label]! += 1;
     }
   }
