@@ -19,17 +19,20 @@ const othersMin = 10;
 /** Largest share of these expected rows that may be there in spite of the rule, as errors in the file. */
 const errorsMax = 0.05;
 
-/** A column of the data, and the values in it that stand for a missing cell of a feature. */
-type Mark = { readonly column: number; readonly isGap: (value: number) => boolean };
+/** A column of the data, and the value in it that stands for a missing cell of a feature, besides NaN. */
+type Mark = { readonly column: number; readonly gap: number };
+
+/** The `gap` of a column that only says whether cells are missing: every value but 0 does. */
+const anyValue = Infinity;
 
 /** A missing number is NaN, or has become the mean of its column. */
 function markOf(feature: FeatureColumn, { storage }: Samples): Mark | undefined {
   if (feature.part !== undefined || feature.aside === true) return undefined;
   const { to, missing } = feature;
-  if (missing !== undefined) return { column: missing, isGap: (value) => value !== 0 };
+  if (missing !== undefined) return { column: missing, gap: anyValue };
   if (feature.kind === 'category' || feature.kind === 'words') return undefined;
   const mean = 'mean' in feature && storage !== 'u8' ? feature.mean : undefined;
-  return { column: to, isGap: (value) => Number.isNaN(value) || value === mean };
+  return { column: to, gap: mean ?? NaN };
 }
 
 const sum = (counts: Float64Array) => counts.reduce((all, count) => all + count, 0);
@@ -55,10 +58,15 @@ function findFilledLate(arena: Arena, data: Samples): readonly FilledLate[] {
   if (marks.length === 0) return [];
   const byColumn: ((typeof marks)[number] | undefined)[] = Array.from({ length: columns });
   for (const mark of marks) byColumn[mark.column] = mark;
+  // Most cells are no gaps. One list tells so: the marks of thousands of columns do not fit into the cache.
+  const gaps = Float64Array.from(byColumn, (mark) => mark?.gap ?? NaN);
   const cells = cellsIn(arena, data);
   visitCells(arena, data, { to: 0, width: columns }, (row, column, place) => {
-    const mark = byColumn[column];
-    if (mark?.isGap(cells[place]!) === true) mark.filled[truth[row]!]! -= 1;
+    const value = cells[place]!;
+    const gap = gaps[column]!;
+    const isGap = gap === anyValue ? value !== 0 : value === gap || Number.isNaN(value);
+    const mark = isGap ? byColumn[column] : undefined;
+    if (mark !== undefined) mark.filled[truth[row]!]! -= 1;
   });
   return marks.flatMap(({ name, filled }) => {
     const count = sum(filled);
