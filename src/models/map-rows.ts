@@ -269,15 +269,14 @@ export const mapOnce = <Options>({ name, perRow, sums, work, map }: Once<Options
 export function mapRows<Options, Shape, M extends Maps<Options, Shape>>(
   parts: Parts<Options, Shape, M>,
 ): Program<Options, Call, Own, State, void> {
-  function push(
-    ctx: PushContext<Options, Own>,
-    partition: number,
-    { map, cells, given }: Call,
-  ): void {
-    const sums = clearSums(ctx, partition, cells);
+  function runMap(ctx: PushContext<Options, Own>, { map, cells, given, first, last }: Call): void {
     const shape = parts.shape(ctx);
-    const rows = rowsOf(ctx, partition, sums, parts.perRow(shape));
-    parts.maps[map]!({ ...ctx, shape }, rows, given as never);
+    // Once for all partitions: a copy of the context takes as long as a small partition's rows.
+    const [own, perRow] = [{ ...ctx, shape }, parts.perRow(shape)];
+    for (let partition = first; partition < last; partition++) {
+      const rows = rowsOf(ctx, partition, clearSums(ctx, partition, cells), perRow);
+      parts.maps[map]!(own, rows, given as never);
+    }
   }
   return defineProgram({
     name: parts.name,
@@ -295,11 +294,10 @@ export function mapRows<Options, Shape, M extends Maps<Options, Shape>>(
     start: (ctx) => openOwn(ctx, parts.work(parts.shape(ctx))),
     push(ctx, call) {
       const { map, cells, first, last } = call;
-      for (let partition = first; partition < last; partition++) {
-        if (map === opening) ctx.state.rows.open(ownRange(ctx, partition));
-        else if (map === drawing) takeDrawn(ctx, partition, call.given as Drawn);
-        else push(ctx, partition, call);
-      }
+      if (map === opening) for (let p = first; p < last; p++) ctx.state.rows.open(ownRange(ctx, p));
+      else if (map === drawing)
+        for (let p = first; p < last; p++) takeDrawn(ctx, p, call.given as Drawn);
+      else runMap(ctx, call);
       const bytes = lineBytes(cells);
       if (bytes > 0) ctx.share('sums', first * bytes, (last - first) * bytes);
     },

@@ -16,7 +16,8 @@ export function sharesOf<Phase>(
   phase: Phase,
 ): readonly Shared<Phase>[] {
   const most = hosts.length > 1 ? workers : Math.min(workers, partitions);
-  return ranges(partitions, most).map((own) => ({ ...phase, ...own }));
+  // V8 takes several times as long to spread phases of many shapes.
+  return ranges(partitions, most).map((own) => Object.assign({}, phase, own));
 }
 
 /** Runs a phase over all partitions; returns the workers' answers. */
