@@ -254,11 +254,11 @@ async function rehearse(
   start: (options: NetOptions) => Promise<RunResult>,
   options: NetOptions,
 ): Promise<NetOptions> {
-  const trial = { ...options, held: rehearsedShare };
+  const trial = { ...options, held: rehearsedShare, isRehearsal: true } as const;
   const done = await start(trial);
   const all = passesOf(done, trial);
   const losses = lossesOf(session, done)!;
-  // Later passes do not count: the learning rate was already falling to 0, which improves them.
+  // States of earlier versions may have later passes. These do not count: their learning rate was falling to 0.
   const idle = firstIdle(losses, all, options.patience) ?? all;
   return { ...options, passes: bestPass(losses, idle) + 1, patience: 0, stopBy: undefined };
 }

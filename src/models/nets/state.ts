@@ -40,6 +40,8 @@ export type NetOptions = OptimizerOptions &
     readonly passes: number;
     /** Passes without an improvement before training stops; 0: passes are not evaluated. */
     readonly patience: number;
+    /** True if only the number of the best pass counts, so that the run ends as soon as patience does. */
+    readonly isRehearsal?: true;
     /** Metric by which passes are compared; undefined: the loss. */
     readonly stopBy: string | undefined;
     /** True if the threads of a host form a crew. */
@@ -193,8 +195,8 @@ export function openState(ctx: Context<NetOptions>) {
 }
 
 /** Number of passes in which the learning rate falls to 0 early. */
-export const fallingPasses = ({ patience, schedule }: NetOptions): number =>
-  schedule === 'constant' ? 0 : Math.ceil(patience / 2);
+export const fallingPasses = ({ patience, schedule, isRehearsal }: NetOptions): number =>
+  schedule === 'constant' || isRehearsal ? 0 : Math.ceil(patience / 2);
 
 /** The steps of the training, with the early end as far as it is known. */
 export function allSteps({ options, state }: Working['ctx']): Steps {
@@ -235,8 +237,7 @@ export function momentsAt({ ctx, crew }: Working, layer: number): number {
 
 /** Clears the crew's buffers, which an earlier run may have used. */
 export function clearBuffers({ ctx, crew, rooms }: Working): void {
-  const { u8 } = ctx.arena;
-  const clear = (at: number, bytes: number) => u8.fill(0, at, at + bytes);
+  const clear = (at: number, bytes: number) => ctx.arena.wipe(at, bytes);
   clear(rooms, ctx.state.rooms.bytes);
   const bytes = tableBytes(ctx.options.net) * slotsOf(ctx.options);
   clear(ctx.buffer('moments') + crew.index * bytes, bytes);

@@ -12,13 +12,13 @@ import {
   batchOf,
   momentsAt,
   notFinite,
-  pack,
   steppedRows,
   tableOf,
   weightsIn,
   type Batch,
   type Working,
 } from './state.ts';
+import { packRows } from './weights.ts';
 
 type Change = (l: number, rows: Rows, gradient: (to: number) => void) => void;
 
@@ -86,6 +86,7 @@ function stepWeights(working: Working, batch: Batch, change: Change, l: number):
   const { panels } = state;
   const tools = working.tools;
   const weights = weightsIn(working);
+  const packed = { at: weights.at[l]!, panels: weights.panels[l]!, back: weights.back[l]! };
   const { first, last } = weightsOf(crew, layer.inputs);
   const most = steppedRows(layer);
   const { gradient } = kinds[layer.kind];
@@ -104,6 +105,8 @@ function stepWeights(working: Working, batch: Batch, change: Change, l: number):
         ctx.poll();
       });
     });
+    // Packs these rows while they are in the cache.
+    if (options.inPlace) packRows(ctx.kernels, layer, packed, share);
   }
 }
 
@@ -166,5 +169,4 @@ export function step(working: Working, pass: number, number: number): void {
     if (!isLast) return;
     (normed ? stepNormed : stepBiases)(working, batch, change, l);
   });
-  if (options.inPlace) pack(working);
 }
