@@ -1,10 +1,22 @@
-// The coordinate descent of codes.ts for four rows at once, each in a lane. With few vectors, a single row would
-// spend most of its time waiting for its last step. The operations are the same and in the same order, so a row's
-// codes have the same bits as alone.
+// The coordinate descent of codes.ts for groups of four rows, each row in a lane. With few vectors, a single row would
+// spend most of its time waiting for its last step, and so would a single group: groups take turns. The operations of
+// a row are the same and in the same order, so its codes have the same bits as alone.
 import { madd } from '../simd';
 
-/** Number of rows at once. */
+/** Number of rows in a group, and most groups at once. */
 export const LANES: usize = 4;
+export const GROUPS: usize = 4;
+
+/** A group's work memory begins with vectors: the fall of this sweep and of the first one, and the lanes that go on. */
+const FALL: usize = 0, FIRST: usize = 16, LIVE: usize = 32;
+/** Its gradients follow, and then its codes. */
+export const GRADIENTS: usize = 48;
+
+// @ts-ignore: decorator
+@inline
+export function groupBytes(bytes: usize): usize {
+  return GRADIENTS + 2 * LANES * bytes;
+}
 
 /** Copies four rows of `bytes` bytes to vectors: vector t gets number t of each row, multiplied by `sign`. */
 // @ts-ignore: decorator
@@ -44,45 +56,64 @@ function addShared(bytes: usize, a: v128, x: usize, g: usize): void {
   }
 }
 
-/** Like codes_descend, for LANES rows. Leaves the gradients of the rows in `work`. work: 32 width bytes. */
-export function descendFour(
-  k: i32, bytes: usize, G: usize, nonnegative: i32, l1: f32, l2: f32, sweeps: i32, tolerance: f32,
+/** Like codes_descend, for `groups` groups. Leaves the gradients of each group's rows in its work memory. */
+export function descendGroups(
+  groups: usize, k: i32, bytes: usize, G: usize, nonnegative: i32, l1: f32, l2: f32, sweeps: i32, tolerance: f32,
   A: usize, W: usize, work: usize,
 ): void {
-  const g = work, w = work + 4 * bytes, zero = f32x4.splat(0);
+  const zero = f32x4.splat(0), rows = LANES * bytes, each = groupBytes(bytes), end = work + groups * each;
   const used = (<usize>(k + 1) & ~1) << 2, penalty = f32x4.splat(l1), least = f32x4.splat(tolerance);
-  gather(bytes, A, -1, g);
-  gather(bytes, W, 1, w);
-  for (let t: usize = 0, row = G; t < <usize>k << 2; t += 4, row += bytes) {
-    const own = v128.load(w + (t << 2));
-    if (v128.any_true(f32x4.ne(own, zero))) addShared(used, own, row, g);
+  for (let group = work, from: usize = 0; group < end; group += each, from += rows) {
+    const g = group + GRADIENTS, w = g + rows;
+    gather(bytes, A + from, -1, g);
+    gather(bytes, W + from, 1, w);
+    for (let t: usize = 0, row = G; t < <usize>k << 2; t += 4, row += bytes) {
+      const own = v128.load(w + (t << 2));
+      if (v128.any_true(f32x4.ne(own, zero))) addShared(used, own, row, g);
+    }
+    v128.store(group, zero, FALL);
+    v128.store(group, i32x4.splat(-1), LIVE);
   }
-  let first = zero, live = i32x4.splat(-1);
   for (let sweep = 0; sweep < sweeps; sweep++) {
-    let fall = zero, row = G;
-    for (let t: usize = 0; t < <usize>k << 2; t += 4, row += bytes) {
-      const own = load<f32>(row + t), size = own + l2, code = v128.load(w + (t << 2));
+    for (let t: usize = 0, row = G; t < <usize>k << 2; t += 4, row += bytes) {
+      const own = load<f32>(row + t), size = own + l2;
       // A vector of zeros contributes nothing, so its codes stay.
       if (!(size > 0)) continue;
-      const sizes = f32x4.splat(size);
-      const free = f32x4.sub(f32x4.mul(f32x4.splat(own), code), v128.load(g + (t << 2)));
-      let to = f32x4.max(f32x4.sub(free, penalty), zero);
-      if (!nonnegative) {
-        to = v128.bitselect(f32x4.min(f32x4.add(free, penalty), zero), to, f32x4.lt(free, zero));
+      const sizes = f32x4.splat(size), owns = f32x4.splat(own);
+      for (let group = work; group < end; group += each) {
+        const live = v128.load(group, LIVE);
+        if (!v128.any_true(live)) continue;
+        const g = group + GRADIENTS, w = g + rows + (t << 2), code = v128.load(w);
+        const free = f32x4.sub(f32x4.mul(owns, code), v128.load(g + (t << 2)));
+        // pmax and pmin are one instruction each, max and min are eight.
+        let to = f32x4.pmax(f32x4.sub(free, penalty), zero);
+        if (!nonnegative) {
+          to = v128.bitselect(f32x4.pmin(f32x4.add(free, penalty), zero), to, f32x4.lt(free, zero));
+        }
+        to = v128.bitselect(f32x4.div(to, sizes), code, live);
+        const step = f32x4.sub(to, code);
+        if (!v128.any_true(f32x4.ne(step, zero))) continue;
+        v128.store(w, to);
+        addShared(used, step, row, g);
+        v128.store(group, f32x4.add(v128.load(group, FALL), f32x4.mul(f32x4.mul(sizes, step), step)), FALL);
       }
-      to = v128.bitselect(f32x4.div(to, sizes), code, live);
-      const step = f32x4.sub(to, code);
-      if (!v128.any_true(f32x4.ne(step, zero))) continue;
-      v128.store(w + (t << 2), to);
-      addShared(used, step, row, g);
-      fall = f32x4.add(fall, f32x4.mul(f32x4.mul(sizes, step), step));
     }
-    if (sweep == 0) first = fall;
-    live = v128.andnot(live, f32x4.le(fall, f32x4.mul(least, first)));
-    if (!v128.any_true(live)) break;
+    let any = zero;
+    for (let group = work; group < end; group += each) {
+      const fall = v128.load(group, FALL);
+      if (sweep == 0) v128.store(group, fall, FIRST);
+      const live = v128.andnot(v128.load(group, LIVE), f32x4.le(fall, f32x4.mul(least, v128.load(group, FIRST))));
+      v128.store(group, live, LIVE);
+      v128.store(group, zero, FALL);
+      any = v128.or(any, live);
+    }
+    if (!v128.any_true(any)) break;
   }
-  scatter(bytes, w, W);
-  // W has the codes, so the gradients can use their memory.
-  memory.copy(w, g, 4 * bytes);
-  scatter(bytes, w, work);
+  for (let group = work; group < end; group += each, W += rows) {
+    const g = group + GRADIENTS, w = g + rows;
+    scatter(bytes, w, W);
+    // W has the codes, so the gradients can use their memory.
+    for (let at: usize = 0; at < rows; at += 16) v128.store(w + at, v128.load(g + at));
+    scatter(bytes, w, g);
+  }
 }

@@ -7,7 +7,7 @@
 // row's term by its weight: `weights` has an f64 for each row, or is 0 if all weights are 1.
 import { gemm, gemm_pack } from '../linalg/gemm';
 import { high64, low64, madd } from '../simd';
-import { descendFour, LANES } from './codes-lanes';
+import { descendGroups, GRADIENTS, groupBytes, GROUPS, LANES } from './codes-lanes';
 
 // @ts-ignore: decorator
 @inline
@@ -66,7 +66,7 @@ const TOGETHER: i32 = 32;
 /**
  * Lowers the objective of each row of W by coordinate descent. There are at most `sweeps` sweeps; they end when a
  * sweep lowers the objective by at most `tolerance` times what the first one did. Returns the sum of the objectives.
- * work: 32 width bytes.
+ * work: as in src/memory/products.ts.
  */
 export function codes_descend(
   count: i32, k: i32, width: i32, G: usize, nonnegative: i32, l1: f32, l2: f32, sweeps: i32, tolerance: f32,
@@ -75,9 +75,12 @@ export function codes_descend(
   const bytes = <usize>width << 2, g = work;
   let total: f64 = 0, i: usize = 0;
   while (k <= TOGETHER && i + LANES <= <usize>count) {
-    descendFour(k, bytes, G, nonnegative, l1, l2, sweeps, tolerance, A, W, work);
-    for (let own = g; own < g + LANES * bytes; own += bytes, W += bytes, A += bytes, i++) {
-      total += weightOf(weights, i) * valueOf(k, l1, l2, A, W, own);
+    const groups = min(GROUPS, (<usize>count - i) / LANES), each = groupBytes(bytes);
+    descendGroups(groups, k, bytes, G, nonnegative, l1, l2, sweeps, tolerance, A, W, work);
+    for (let first = work + GRADIENTS; first < work + groups * each; first += each) {
+      for (let own = first; own < first + LANES * bytes; own += bytes, W += bytes, A += bytes, i++) {
+        total += weightOf(weights, i) * valueOf(k, l1, l2, A, W, own);
+      }
     }
   }
   for (; i < <usize>count; i++, W += bytes, A += bytes) {
@@ -134,10 +137,34 @@ export function codes_scale(
   return total;
 }
 
+/** sum + by · the two f32 at `w` */
+// @ts-ignore: decorator
+@inline
+function addPair(sum: v128, by: v128, w: usize): v128 {
+  return f64x2.add(sum, f64x2.mul(by, low64(v128.load64_zero(w))));
+}
+
+/** Like codes_gram for the four rows from row i on, which lies at `a`. Each cell is loaded and stored once. */
+function gramFour(k: i32, bytes: usize, weights: usize, i: usize, a: usize, S: usize): void {
+  const b = a + bytes, c = b + bytes, d = c + bytes;
+  for (let t: usize = 0; t < <usize>k << 2; t += 4, S += 2 * bytes) {
+    const e = f64x2.splat(weightOf(weights, i) * <f64>load<f32>(a + t));
+    const f = f64x2.splat(weightOf(weights, i + 1) * <f64>load<f32>(b + t));
+    const g = f64x2.splat(weightOf(weights, i + 2) * <f64>load<f32>(c + t));
+    const h = f64x2.splat(weightOf(weights, i + 3) * <f64>load<f32>(d + t));
+    for (let at: usize = 0, cell = S; at < <usize>k << 2; at += 8, cell += 16) {
+      const half = addPair(addPair(v128.load(cell), e, a + at), f, b + at);
+      v128.store(cell, addPair(addPair(half, g, c + at), h, d + at));
+    }
+  }
+}
+
 /** S (width × width f64) ← S + Σ w wᵀ over the rows of W. */
 export function codes_gram(count: i32, k: i32, width: i32, weights: usize, W: usize, S: usize): void {
   const bytes = <usize>width << 2;
-  for (let i: usize = 0; i < <usize>count; i++, W += bytes) {
+  let i: usize = 0;
+  for (; k <= TOGETHER && i + 4 <= <usize>count; i += 4, W += 4 * bytes) gramFour(k, bytes, weights, i, W, S);
+  for (; i < <usize>count; i++, W += bytes) {
     const c = weightOf(weights, i);
     for (let t: usize = 0; t < <usize>k << 2; t += 4) {
       const own = load<f32>(W + t);

@@ -5,7 +5,8 @@ import { allClose, close, noise, onEveryBuild } from '../helpers/lab.ts';
 import { descentWorkBytes, scaleWorkBytes } from '../../src/memory/products.ts';
 import { pairsOf, placeRows, randomRows, storages } from '../helpers/samples.ts';
 
-const [count, k, width] = [6, 5, 8];
+// Rows for four groups of four at once, for two groups, and three that go alone.
+const [count, k, width] = [27, 5, 8];
 const cells = (values: (i: number, t: number) => number, rows = count) =>
   Float32Array.from({ length: rows * width }, (_, at) => {
     return at % width < k ? values(Math.floor(at / width), at % width) : 0;
@@ -107,7 +108,7 @@ for (const most of [0, 6]) {
           assert.ok(positive === 0 || w[t]! >= 0);
         }
       }
-      close(total, sum, 1e-5, 'what is minimized');
+      close(total, sum, 2e-6 * count, 'what is minimized');
       lab.check('settled');
     });
   }
