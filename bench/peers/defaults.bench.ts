@@ -7,12 +7,19 @@
 //
 // Tables take turns in two halves: `tuned` may be looked at when a default is chosen, `judged` says whether it was right.
 // The tables come with Debian's r-cran-* packages, scores of peers from python3-sklearn and python3-xgboost: see scripts/.
-// PERPETUUM_BENCH_ROWS chooses what is measured (kept.ts): rows are called `defaults MODEL TABLE`, peers `defaults peers TABLE`.
+// PERPETUUM_BENCH_ROWS chooses what is measured (kept.ts): rows are called `defaults MODEL TABLE`, peers `defaults peers TABLE`
+// and `defaults MLP TABLE`.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { assert } from '../../src/base/assert.ts';
+import { parse } from '../../src/cli/arguments/parse.ts';
+import type { JobHooks } from '../../src/jobs/job.ts';
+import { trainJob } from '../../src/jobs/train.ts';
+import { catalogue } from '../../src/models/catalogue.ts';
+import { openSmallHost } from '../../src/supervisor/small-host.ts';
 import { smoke, table as print } from '../bench.ts';
 import { work } from './data.ts';
-import { cli, run, scripts } from './images.ts';
+import { run, scripts } from './images.ts';
 import { rowsOf } from './kept.ts';
 
 const folds = smoke ? 2 : 5;
@@ -72,16 +79,23 @@ function split({ name }: Table): readonly (readonly [string, string])[] {
   });
 }
 
-function ours(model: Model, { label }: Table, files: ReturnType<typeof split>): readonly Score[] {
-  return files.map(([train, test]) => {
-    const args = [cli, 'train', model, train, '--test', test, '--label', label];
-    const lines = run(process.execPath, [...args, '--threads', '1', '--json', '--quiet'], 1).split(
-      '\n',
-    );
-    const done = lines.find((line) => line.includes('"event":"done"')) ?? '{}';
-    const { metrics } = JSON.parse(done) as { metrics: Record<string, number> };
-    return [metrics['accuracy'] ?? metrics['r2'] ?? NaN, metrics['logLoss'] ?? null];
-  });
+const hooks: JobHooks = {
+  signal: new AbortController().signal,
+  onEvent: () => undefined,
+  makeHost: (options) => openSmallHost(options),
+};
+
+/** Runs the jobs of command lines in this process: another one would take longer to start than most take to train. */
+async function ours(model: Model, { label }: Table, files: ReturnType<typeof split>) {
+  const scores: Score[] = [];
+  for (const [train, test] of files) {
+    const line = ['train', model, train, '--test', test, '--label', label, '--threads', '1'];
+    const request = parse(line, catalogue);
+    assert(request.kind === 'job' && request.job.command === 'train', 'the line is a training');
+    const { metrics } = await trainJob(request.job, hooks);
+    scores.push([metrics['accuracy'] ?? metrics['r2'] ?? NaN, metrics['logLoss'] ?? null]);
+  }
+  return scores;
 }
 
 const mean = (values: readonly number[]) => values.reduce((sum, v) => sum + v, 0) / values.length;
@@ -105,13 +119,14 @@ for (const table of (await rowsOf('defaults tables', exported)) ?? []) {
     const own = await rowsOf(`defaults ${model} ${table.name}`, () => ours(model, table, files));
     if (own !== undefined) scores.set(model, own);
   }
-  const peers = await rowsOf(`defaults peers ${table.name}`, () => {
-    if (smoke) return {};
-    const args = [`${scripts}defaults.py`, table.label, table.numbers ? 'number' : 'class'];
-    const output = run('/usr/bin/python3', [...args, ...files.flat()], 1);
-    return JSON.parse(output) as Record<string, readonly Score[]>;
-  });
-  for (const [name, own] of Object.entries(peers ?? {})) scores.set(name, own);
+  for (const group of smoke ? [] : ['peers', 'MLP']) {
+    const peers = await rowsOf(`defaults ${group} ${table.name}`, () => {
+      const args = [group, table.label, table.numbers ? 'number' : 'class', ...files.flat()];
+      const output = run('/usr/bin/python3', [`${scripts}defaults.py`, ...args], 1);
+      return JSON.parse(output) as Record<string, readonly Score[]>;
+    });
+    for (const [name, own] of Object.entries(peers ?? {})) scores.set(name, own);
+  }
   if (scores.size > 0) found.push({ table, scores });
 }
 
@@ -128,12 +143,12 @@ function report(half: string, own: readonly Found[]): void {
     const losses = at.flatMap(({ scores }) => scores.get(name)!.map(([, loss]) => loss ?? NaN));
     const known = losses.filter((loss) => !Number.isNaN(loss));
     const peers = name in kinds ? kinds[name as Model] : [];
-    const gaps = at.map(({ table, scores }) => {
+    const gaps = at.flatMap(({ table, scores }) => {
       const apart = peers.flatMap((peer) => {
         const theirs = scores.get(peer);
         return theirs === undefined ? [] : [behind(scores.get(name)!, theirs)];
       });
-      return { name: table.name, gap: Math.max(...apart) };
+      return apart.length === 0 ? [] : [{ name: table.name, gap: Math.max(...apart) }];
     });
     const worst = gaps.reduce((a, b) => (b.gap > a.gap ? b : a), { name: '', gap: -Infinity });
     const more = gaps.filter(({ gap }) => gap > 1).length;
@@ -143,7 +158,7 @@ function report(half: string, own: readonly Found[]): void {
         name,
         mean(ranks).toFixed(1),
         known.length === 0 ? '' : mean(known).toFixed(3),
-        Number.isFinite(worst.gap) ? `${more} of ${at.length}` : '',
+        Number.isFinite(worst.gap) ? `${more} of ${gaps.length}` : '',
         Number.isFinite(worst.gap) ? `${worst.gap.toFixed(1)} (${worst.name})` : '',
       ],
     };

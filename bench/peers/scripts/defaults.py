@@ -1,6 +1,7 @@
-# Scores of scikit-learn's and XGBoost's defaults: python3 defaults.py LABEL class|number TRAIN.csv TEST.csv …
+# Scores of scikit-learn's and XGBoost's defaults: python3 defaults.py peers|MLP LABEL class|number TRAIN.csv TEST.csv …
 # Prints by program the scores of each pair of files: accuracy or R², and log loss. Texts become a column for each of
-# their values, gaps the median; linear models, neighbours, margins and nets see columns of deviation 1.
+# their values, gaps the median; linear models, neighbours and nets see columns of deviation 1.
+# MLP takes as long as all other peers together, and so is measured apart.
 import json
 import os
 import sys
@@ -10,14 +11,14 @@ os.environ['OMP_NUM_THREADS'] = '1'
 import numpy
 import pandas
 import xgboost
-from sklearn import ensemble, linear_model, metrics, neighbors, neural_network, svm
+from sklearn import ensemble, linear_model, metrics, neighbors, neural_network
 from sklearn.compose import make_column_selector, make_column_transformer
 from sklearn.impute import SimpleImputer
 from sklearn.pipeline import make_pipeline
 from sklearn.preprocessing import OneHotEncoder, StandardScaler
 
 warnings.filterwarnings('ignore')
-label, kind, *files = sys.argv[1:]
+chosen, label, kind, *files = sys.argv[1:]
 numbers = kind == 'number'
 
 
@@ -35,9 +36,9 @@ programs = {
     'RandomForest': (ensemble.RandomForestRegressor if numbers else ensemble.RandomForestClassifier, False),
     'KNeighbors': (neighbors.KNeighborsRegressor if numbers else neighbors.KNeighborsClassifier, True),
     'MLP': (neural_network.MLPRegressor if numbers else neural_network.MLPClassifier, True),
-    'SVM (RBF)': (svm.SVR if numbers else svm.SVC, True),
     'linear': (linear_model.RidgeCV if numbers else linear_model.LogisticRegression, True),
 }
+programs = {name: program for name, program in programs.items() if (name == 'MLP') == (chosen == 'MLP')}
 scores = {name: [] for name in programs}
 for train, test in zip(files[::2], files[1::2]):
     rows, others = (pandas.read_csv(path) for path in (train, test))
