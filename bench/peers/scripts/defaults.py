@@ -42,6 +42,9 @@ programs = {name: program for name, program in programs.items() if (name == 'MLP
 scores = {name: [] for name in programs}
 for train, test in zip(files[::2], files[1::2]):
     rows, others = (pandas.read_csv(path) for path in (train, test))
+    # A column with a rare text may have only numbers in one of the files.
+    texts = {name: str for data in (rows, others) for name in data.select_dtypes(object)}
+    rows, others = (pandas.read_csv(path, dtype=texts) for path in (train, test))
     y, z = (data.pop(label) for data in (rows, others))
     if not numbers:
         classes = sorted(y.unique())
