@@ -16,6 +16,7 @@ import { reasonOf } from './table/reasons.ts';
 import type { CellForm, Reason } from './table/schema.ts';
 import type { CsvShape, Format, Probe } from './probe/shapes.ts';
 import type { SamplesOptions } from './load/sample-options.ts';
+import { someOf } from './lists.ts';
 
 export type InspectedColumn = {
   readonly name: string;
@@ -171,7 +172,7 @@ async function inspectTable(session: Session, probe: Probe, options: SamplesOpti
 async function inspectSamples(session: Session, path: string, options: SamplesOptions) {
   const samples = await samplesIn(session, [path], options);
   const { rows, columns, nonzeros, classes, base, image } = samples;
-  const some = classes.slice(0, 8).join(', ') + (classes.length > 8 ? ', …' : '');
+  const some = someOf(classes, 8);
   const facts = [
     ...(image !== undefined
       ? []

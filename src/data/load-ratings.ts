@@ -25,6 +25,7 @@ import { timesFrom } from './probe/roles.ts';
 import type { Format, Probe, RatingsShape } from './probe/shapes.ts';
 import type { PairsStep, Step } from './steps.ts';
 import type { RatingsFacts, RatingsOptions } from './load/rating-options.ts';
+import { leastOf, mostOf, sumOf } from './lists.ts';
 
 export type LoadedRatings = Ratings & {
   readonly format: Format;
@@ -32,14 +33,6 @@ export type LoadedRatings = Ratings & {
   readonly notes: readonly string[];
   readonly warnings: readonly string[];
 };
-
-function least(pieces: readonly PlacedPiece[], of: (piece: PlacedPiece) => number): number {
-  return pieces.reduce((low, piece) => Math.min(low, of(piece)), Infinity);
-}
-
-function most(pieces: readonly PlacedPiece[], of: (piece: PlacedPiece) => number): number {
-  return pieces.reduce((high, piece) => Math.max(high, of(piece)), -Infinity);
-}
 
 /** Number of users and items and the ids of the first ones. */
 function extentOf(probes: readonly Probe[], pieces: readonly PlacedPiece[]) {
@@ -49,10 +42,10 @@ function extentOf(probes: readonly Probe[], pieces: readonly PlacedPiece[]) {
     const items = Math.max(...shapes.map(({ columns }) => columns));
     return { users, items, userBase: 1, itemBase: 1 };
   }
-  const userBase = least(pieces, ({ lowest }) => lowest);
-  const itemBase = least(pieces, ({ lowestItem }) => lowestItem);
-  const users = most(pieces, ({ highest }) => highest) - userBase + 1;
-  const items = most(pieces, ({ highestItem }) => highestItem) - itemBase + 1;
+  const userBase = leastOf(pieces, ({ lowest }) => lowest);
+  const itemBase = leastOf(pieces, ({ lowestItem }) => lowestItem);
+  const users = mostOf(pieces, ({ highest }) => highest) - userBase + 1;
+  const items = mostOf(pieces, ({ highestItem }) => highestItem) - itemBase + 1;
   return { users, items, userBase, itemBase };
 }
 
@@ -102,7 +95,7 @@ async function finish(
   const { spill } = session;
   const { pieces, rows: count } = parsed;
   const [{ format, shape, path }] = probes as readonly [Probe];
-  const minimum = least(pieces, (piece) => piece.minimum);
+  const minimum = leastOf(pieces, (piece) => piece.minimum);
   const notes = new Set(probes.flatMap((p) => (p.shape?.kind === 'ratings' ? p.shape.notes : [])));
   if (minimum >= timesFrom && shape?.kind === 'ratings') {
     notes.add(`${path}: ratings of ${minimum} and more look like times; --rating names a column`);
@@ -113,9 +106,9 @@ async function finish(
     count,
     ...sides,
     ...(shape?.kind === 'ratings' && { columns: namesOf(shape) }),
-    mean: pieces.reduce((sum, piece) => sum + piece.sum, 0) / count,
+    mean: sumOf(pieces, ({ sum }) => sum) / count,
     minimum,
-    maximum: most(pieces, ({ maximum }) => maximum),
+    maximum: mostOf(pieces, ({ maximum }) => maximum),
     blocks: pieces.map(({ rows, target: user, index: item, value, x: time }) => {
       return { count: rows, user, item, value, ...(time !== 0 && { time }) };
     }),

@@ -4,9 +4,8 @@ import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { BagRules } from '../parse/rules.ts';
 import type { BagShape, MtxShape, Probe } from '../probe/shapes.ts';
-import type { Piece } from '../tasks.ts';
 import { mtxTriples, placeCoordinates } from '../load/coordinates.ts';
-import { noWording, parseFiles, requireRows, type FilePlan } from '../load/files.ts';
+import { parseFiles, requireRows, type FilePlan } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
 import { fetchRows } from '../load/shares.ts';
 import { labelledBlocks, type RawBlock } from './blocks.ts';
@@ -17,6 +16,8 @@ import { requireSameColumns } from '../table/find-columns.ts';
 import { plansOf, shapeOf } from '../table/profile.ts';
 import { mapWords, vocabularyOf } from './vocabulary.ts';
 import type { CorpusOptions } from './options.ts';
+import { errorAt } from '../parse/codes.ts';
+import { leastOf, mostOf } from '../lists.ts';
 
 /** Defaults for corpora of counts, which lack these facts. */
 const counts = {
@@ -73,8 +74,7 @@ function bagPlan(probe: Probe, vocabulary: readonly string[], base: number): Fil
   // Only after the last entry is it known whether words begin with 0 or 1.
   const wordMax = size === 0 ? limits.columnsMax : size - 1 + (base < 0 ? 1 : base);
   const rules: BagRules = { kind: 'bags', head, least: base === 1 ? 1 : 0, wordMax };
-  const wording = { ...noWording, format: 'libsvm' as const, columns: size };
-  return { probe, rules, wording };
+  return { probe, rules, wording: { words: size } };
 }
 
 /** Number of the first word in the files; −1: it is 0 if any entry has a 0, else 1. */
@@ -92,9 +92,9 @@ async function loadLines(loading: Loading): Promise<RawCorpus> {
   const parsed = await fetchRows(session, await parseFiles(session, plans, 'shared'));
   requireRows(parsed.rows, path);
   const { pieces, rows: documents } = parsed;
-  const lowest = pieces.reduce((least, piece) => Math.min(least, piece.lowest), Infinity);
+  const lowest = leastOf(pieces, (piece) => piece.lowest);
   const base = wanted >= 0 ? wanted : lowest === 0 ? 0 : 1;
-  const highest = pieces.reduce((most, piece) => Math.max(most, piece.highest), base - 1);
+  const highest = mostOf(pieces, (piece) => piece.highest, base - 1);
   const counted = vocabulary.length || highest - base + 1;
   if (highest - base >= counted) {
     // Words begin with 0, so one is too high: reading the files again reports its place.
@@ -166,14 +166,13 @@ async function sizedOf({ session, vocabulary, options }: Loading, probe: Probe):
   } as const;
   const { pieces, rows: lines } = await parseFiles(session, [plan], 'shared');
   requireRows(lines, probe.path);
-  const least = (of: (piece: Piece) => number) => Math.min(...pieces.map(of));
-  const most = (of: (piece: Piece) => number) => Math.max(...pieces.map(of));
-  const base = options.like?.base ?? least((piece) => piece.lowestItem);
+  const base = options.like?.base ?? leastOf(pieces, (piece) => piece.lowestItem);
   const shift = {
-    row: least((piece) => piece.lowest) === 0 ? 1 : 0,
+    row: leastOf(pieces, (piece) => piece.lowest) === 0 ? 1 : 0,
     column: base === 0 ? 1 : 0,
   } as const;
-  const [row, column] = [most((piece) => piece.highest), most((piece) => piece.highestItem)];
+  const row = mostOf(pieces, (piece) => piece.highest);
+  const column = mostOf(pieces, (piece) => piece.highestItem);
   const { dataAt, dataLine, ...first } = unsized;
   // The first line has the sizes if it is the last document, the last word and the number of lines behind it.
   if (first.rows === row && first.columns === column && first.entries === lines - 1) {
@@ -200,7 +199,7 @@ async function loadTriples(loading: Loading): Promise<RawCorpus> {
   const { rows: documents, columns, mirror, shift } = probe.shape as MtxShape;
   if (mirror !== undefined) {
     const rule = 'a corpus is documents × words, a general matrix';
-    throw new SystemError('ERR_DATA', `${path}:1:1: ${rule}; found a symmetric one`);
+    throw errorAt(path, 1, 1, rule, 'a symmetric one');
   }
   if (vocabulary.length > 0 && vocabulary.length !== columns) {
     const rule = `the vocabulary must have the ${columns} words that the size line promises`;

@@ -10,6 +10,7 @@ import type { Session } from '../load/session.ts';
 import { completed, ownBlocks } from '../load/shares.ts';
 import { cutDocuments, type RawRows } from '../rows/cut.ts';
 import type { Step } from '../steps.ts';
+import { sumOf } from '../lists.ts';
 
 /** A block as it was parsed; its places are 0 when it lies on another host. */
 export type RawBlock = RawRows & {
@@ -118,8 +119,6 @@ export type Counts = {
   readonly empty: number;
 };
 
-const sum = (numbers: readonly number[]) => numbers.reduce((total, n) => total + n, 0);
-
 const tokensOf = (session: Session, blocks: readonly RawRows[]) =>
   session.steps(
     blocks.map((block) => {
@@ -150,7 +149,7 @@ export async function finishBlocks(
       map === null ? [] : [{ op: 'remap', n, map, from: target, to: target }],
     ),
   );
-  const before = sum(await tokensOf(session, blocks));
+  const before = sumOf(await tokensOf(session, blocks));
   if (before > TOKENS_MAX && spill === undefined) {
     const rule = `a host holds at most ${TOKENS_MAX} tokens; use more hosts or fewer documents`;
     throw new SystemError('ERR_LIMIT', `${path}: ${rule}; found ${before}`);
@@ -170,6 +169,6 @@ export async function finishBlocks(
   return {
     blocks: done.map((block, i): CorpusBlock => ({ ...block, tokens: tokens[i] ?? 0 })),
     ...(spill && { spill: completed(spill) }),
-    counts: { before, tokens: sum(tokens), nonzeros: sum(entries), empty: sum(empties) },
+    counts: { before, tokens: sumOf(tokens), nonzeros: sumOf(entries), empty: sumOf(empties) },
   };
 }

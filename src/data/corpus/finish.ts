@@ -5,6 +5,7 @@ import type { Corpus } from '../dataset.ts';
 import type { Format } from '../probe/shapes.ts';
 import type { Session } from '../load/session.ts';
 import { finishBlocks, ownDocuments, type Counts, type RawBlock } from './blocks.ts';
+import { sumOf } from '../lists.ts';
 
 type Counted = 'kind' | 'first' | 'tokens' | 'nonzeros' | 'blocks' | 'names' | 'dates' | 'spill';
 
@@ -36,8 +37,6 @@ export type LoadedCorpus = Corpus & {
   readonly warnings: readonly string[];
 };
 
-const sum = (numbers: readonly number[]) => numbers.reduce((total, n) => total + n, 0);
-
 function warningsOf(facts: { dropped: number; empty: number; documents: number }): string[] {
   const { dropped, empty, documents } = facts;
   const lost = `${dropped} tokens of words that the vocabulary does not have were left out`;
@@ -65,7 +64,7 @@ export async function finish(session: Session, raw: RawCorpus): Promise<LoadedCo
   const rules = { base: shift, words, map, path };
   const { counts, ...kept } = await finishBlocks(session, own.blocks, rules);
   const all = await session.talk.exchange(counts);
-  const total = (of: (host: Counts) => number) => sum(all.map(of));
+  const total = (of: (host: Counts) => number) => sumOf(all, of);
   const [had, have] = [total((host) => host.before), total((host) => host.tokens)];
   if (have === 0) {
     const [rule, remedy] =

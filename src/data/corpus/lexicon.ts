@@ -12,6 +12,7 @@ import { piecesOf } from './pieces.ts';
 import { isLanguage, languageOf, stopWordsIn, type Language } from './stop-words.ts';
 import { vocabularyOf } from './vocabulary.ts';
 import type { TextOptions } from './options.ts';
+import { countUp } from '../lists.ts';
 
 /** Default limits of a word: fewest documents that have it, and their largest share. */
 export const MIN_DOCUMENTS = 2;
@@ -124,7 +125,7 @@ async function merged(session: Session, own: readonly Found[]): Promise<Map<stri
     const text = Buffer.from(bytes).toString();
     for (const line of text === '' ? [] : text.split('\n')) {
       const [word = '', n] = line.split('\t');
-      documents.set(word, (documents.get(word) ?? 0) + Number(n));
+      countUp(documents, word, Number(n));
     }
   }
   return documents;

@@ -5,6 +5,7 @@
 import type { Session } from '../load/session.ts';
 import { WORD } from '../parse/word.ts';
 import { linesOf } from './pieces.ts';
+import { countUp } from '../lists.ts';
 
 /** Pieces of text that are looked at, 32 MiB: pairs that matter are in them. */
 const piecesMax = 128;
@@ -17,9 +18,6 @@ type Counts = {
   all: number;
 };
 
-const add = (counts: Map<string, number>, key: string) =>
-  counts.set(key, (counts.get(key) ?? 0) + 1);
-
 /** Counts words, and pairs with one blank between them. */
 function countLine(counts: Counts, line: string, stop: ReadonlySet<string>): void {
   let [before, end] = ['', -2];
@@ -28,9 +26,9 @@ function countLine(counts: Counts, line: string, stop: ReadonlySet<string>): voi
     const word = text.toLowerCase();
     const isUsed = !stop.has(word) && /\p{L}/u.test(word) && !/[-‐+#]/.test(word);
     if (isUsed) {
-      add(counts.words, word);
+      countUp(counts.words, word);
       if (before !== '' && index === end + 1 && line[end] === ' ') {
-        add(counts.pairs, `${before} ${word}`);
+        countUp(counts.pairs, `${before} ${word}`);
       }
     }
     [before, end] = [isUsed ? word : '', index + text.length];

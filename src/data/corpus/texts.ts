@@ -3,14 +3,13 @@ import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
 import type { TextRules } from '../parse/rules.ts';
-import { noWording, parseFiles, requireRows, type FilePlan } from '../load/files.ts';
+import { parseFiles, requireRows, type FilePlan } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
 import { fetchRows } from '../load/shares.ts';
 import { CUT } from '../parse/cut-words.ts';
 import { SHORTEST } from '../parse/word.ts';
 import { textNames } from '../probe/documents.ts';
 import { anyForm, dateNotes, formsAfter } from './dates.ts';
-import { plansOf } from '../table/profile.ts';
 import { documentColumns } from './columns.ts';
 import { labelledBlocks, ownDocuments } from './blocks.ts';
 import type { RawCorpus } from './finish.ts';
@@ -89,20 +88,15 @@ const rulesOf = ({ table, options, phrases }: Omit<Reading, 'forms' | 'dates'>):
 function planOf(probe: Probe, { forms, dates, ...reading }: Reading): FilePlan {
   const common = rulesOf(reading);
   const { options } = reading;
-  if (probe.format !== 'csv') {
-    return { probe, rules: common, wording: textWording };
-  }
+  if (probe.format !== 'csv') return { probe, rules: common };
   const { fields: columns, delimiter } = probe.shape as CsvShape;
   // Dates of two kinds are refused: one of them is wrong, and nobody knows which.
   const areDated = options.dateColumn !== undefined || dates !== undefined;
   const lenient = (areDated ? 0 : passed.dates) | (areLabelled(options) ? 0 : passed.labels);
   const found = documentColumns(probe, options);
   const fields = { delimiter, columns, ...found, dateForms: forms, lenient };
-  const [plan] = plansOf([probe], () => ({ ...common, fields }));
-  return dates === undefined ? plan! : { ...plan!, wording: { ...plan!.wording, dates } };
+  return { probe, rules: { ...common, fields }, wording: { dates } };
 }
-
-const textWording = { ...noWording, format: 'csv' as const };
 
 /** Lines, or fields of lines. */
 async function readLines(

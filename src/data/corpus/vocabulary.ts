@@ -1,7 +1,7 @@
 // A vocabulary file: a word a line, the first one is the first word of the corpus.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { located, quoted } from '../parse/codes.ts';
+import { quoted, errorAt } from '../parse/codes.ts';
 import { bytesOf } from '../open/document.ts';
 import type { Session } from '../load/session.ts';
 
@@ -15,8 +15,7 @@ async function readWords(path: string, place: string): Promise<readonly string[]
   const words = wordLines((await bytesOf(path, place)).toString('utf8'));
   const seen = new Map<string, number>();
   for (const [i, word] of words.entries()) {
-    const refuse = (rule: string) =>
-      new SystemError('ERR_DATA', located(path, i + 1, 1, rule, quoted(word)));
+    const refuse = (rule: string) => errorAt(path, i + 1, 1, rule, quoted(word));
     if (word === '') throw refuse('a vocabulary has a word on each line');
     const before = seen.get(word);
     if (before !== undefined) throw refuse(`a word stands once, this one is on line ${before} too`);

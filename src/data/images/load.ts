@@ -21,6 +21,7 @@ import { converted, imageFormats, MAGIC_BYTES, otherFormat } from './header.ts';
 import type { ListedImage } from './table.ts';
 import { chooseShape, describeShapes } from './shape.ts';
 import type { LoadedSamples, SamplesOptions } from '../load/sample-options.ts';
+import { countsOf, someOf } from '../lists.ts';
 
 /** `named`: the images that a table names, in place of those in the paths. */
 type ImagesOptions = SamplesOptions & { readonly named?: readonly ListedImage[] };
@@ -35,12 +36,8 @@ type Found = {
 /** Number of files that one task examines, and bytes of the files that one task decodes: some tenths of a second. */
 const MEASURED = 256;
 const DECODED_BYTES = 1 << 21;
-const SHOWN = 5;
 /** Number of files whose pixels are sampled for the brightness of a data set. */
 const LOOKED_AT = 32;
-
-const some = (texts: readonly string[]) =>
-  texts.slice(0, SHOWN).join(', ') + (texts.length > SHOWN ? ', …' : '');
 
 /** Source of a file. A file that the user named may have come through a pipe, or be in memory. */
 function sourceOf({ files, given }: Session, { path, folder }: NamedFile): ImageSource {
@@ -144,9 +141,8 @@ function labelledByNames(
   const isAsked = like === undefined || compared === true;
   if (labels !== 'class' || !isAsked || images.some(({ label }) => label !== undefined))
     return images;
-  const counts = new Map<string | undefined, number>();
   const classes = images.map(classIn);
-  for (const name of classes) counts.set(name, (counts.get(name) ?? 0) + 1);
+  const counts = countsOf(classes);
   const areKnown = like?.classes.some((name) => counts.has(name)) ?? counts.size > 1;
   const isOne = counts.has(undefined) || [...counts.values()].includes(1);
   if (!areKnown || isOne) return images;
@@ -170,7 +166,7 @@ async function look(
   const found = files.filter((_, i) => measured[i] !== null);
   const images = labelledByNames(found, options);
   const others = files.filter((_, i) => measured[i] === null);
-  const names = some(others.map(({ name }) => name));
+  const names = someOf(others.map(({ name }) => name));
   const foreign = foreignFormats(others);
   const convert = foreign === undefined ? '' : `; ${foreign}`;
   const named = others.find(({ folder }) => folder === undefined);
@@ -186,7 +182,7 @@ async function look(
   const depth = options.like === undefined ? await depthOf(session, images, shapes) : 0;
   const image = chooseShape(shapes, depth, options);
   const left = `left out, for they are no images (${imageFormats}): ${names}${convert}`;
-  const classes = some([...new Set(images.map(({ label = '' }) => label))]);
+  const classes = someOf([...new Set(images.map(({ label = '' }) => label))]);
   const byNames = `${paths[0]}: the names of the files have the classes: ${classes}`;
   return {
     images,
@@ -295,7 +291,7 @@ function tellFailed(failed: readonly Failed[], left: number, total: number): str
     failed.find(({ folder }) => folder === undefined) ?? (left === 0 ? failed[0] : undefined);
   if (named !== undefined) throw new SystemError('ERR_DATA', `${named.path}: ${named.why}`);
   if (failed.length === 0) return [];
-  const list = some(failed.map(({ name, why }) => `${name} (${why})`));
+  const list = someOf(failed.map(({ name, why }) => `${name} (${why})`));
   return [`${failed.length} of ${total} images are left out: ${list}`];
 }
 

@@ -14,6 +14,7 @@ import { imageEnds, imageName } from './header.ts';
 import { splitCells } from '../probe/cells.ts';
 import { findDelimiter } from '../probe/delimiter.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';
+import { errorAt } from '../parse/codes.ts';
 
 export type ListedImage = NamedFile & { readonly label?: string };
 
@@ -194,12 +195,11 @@ export async function listedImages(
     const [image, other] = find(cells[file] ?? '');
     const text = names[classes?.find((at) => Number(cells[at]) === 1) ?? -1] ?? cells[label] ?? '';
     if (image === undefined || other !== undefined) {
-      const place = `${path}:${line}:1`;
       const rule =
         image === undefined || other === undefined
           ? `there is no image of this name in ${folder ?? dirname(path)}`
           : `it may be ${image.path} or ${other.path}: name the folder that has the images`;
-      throw new SystemError('ERR_DATA', `${place}: ${rule}; found "${cells[file] ?? ''}"`);
+      throw errorAt(path, line, 1, rule, `"${cells[file] ?? ''}"`);
     }
     if (label < 0 && classes === undefined) return [image];
     // As in tables, rows without a label are not used for training.

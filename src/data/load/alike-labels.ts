@@ -1,6 +1,7 @@
 // Labels that differ only in capitals and blanks, or that shorten another label to its first letter: "yes", "Yes",
 // "YES " and "Y" are probably one class.
 import { truthPairs } from '../../base/truths.ts';
+import { groupsOf } from '../lists.ts';
 
 /** Words that are often shortened to their first letter. */
 const shortened = new Set([...truthPairs.flat(), 'male', 'female']);
@@ -22,17 +23,10 @@ export function wholeWord(folded: string, others: Iterable<string>): string {
 }
 
 /** Groups of labels that are probably one class, each in the order of its texts. Most groups have a single label. */
-export function groupAlike(labels: Iterable<string>): readonly (readonly string[])[] {
-  const groups = new Map<string, string[]>();
-  const keys = new Map([...labels].map((text) => [text, foldedLabel(text)]));
-  const words = new Set(keys.values());
-  for (const [text, folded] of keys) {
-    const key = wholeWord(folded, words);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [text]);
-    else group.push(text);
-  }
-  return [...groups.values()].map((group) => group.sort((a, b) => (a < b ? -1 : a > b ? 1 : 0)));
+export function groupAlike(labels: readonly string[]): readonly (readonly string[])[] {
+  const words = new Set(labels.map(foldedLabel));
+  const groups = groupsOf(new Set(labels), (text) => wholeWord(foldedLabel(text), words));
+  return [...groups.values()].map((group) => group.sort());
 }
 
 /** Describes labels that differ only in spelling, and the option that joins them; undefined if there are none. */

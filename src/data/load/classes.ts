@@ -6,6 +6,7 @@ import { labelTexts } from '../tasks.ts';
 import { alikeText, groupAlike, foldedLabel, wholeWord } from './alike-labels.ts';
 import { breather, distinctLabels, type Labelled, type Parsed } from './files.ts';
 import type { SamplesOptions } from './sample-options.ts';
+import { someOf } from '../lists.ts';
 
 export type Classes = {
   readonly classes: readonly string[];
@@ -39,7 +40,7 @@ function isIdentity(map: Int32Array): boolean {
 function sorted(texts: ReadonlySet<string>, numeric: boolean): string[] {
   const keys = [...new Set([...texts].map((text) => keyOf(text, numeric)))];
   if (numeric) return keys.sort((a, b) => Number(a) - Number(b));
-  return keys.sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
+  return keys.sort();
 }
 
 /** Classes of a column's texts, in their order. */
@@ -75,7 +76,7 @@ function numberClasses(labels: readonly string[], joinCase: boolean) {
 
 export function unknownLabels(unknown: readonly string[]): string[] {
   if (unknown.length === 0) return [];
-  const some = unknown.slice(0, 5).join(', ') + (unknown.length > 5 ? ', …' : '');
+  const some = someOf(unknown);
   return [`labels that the training data does not have: ${some}`];
 }
 

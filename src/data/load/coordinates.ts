@@ -1,13 +1,13 @@
 // Entries `row column value` in any order into rows, by counting sort: count the entries of each
 // row, then put each in its place. Two passes over the file keep memory at the size of the result.
 // Entries that go into a file are in the order of rows already.
-import { SystemError } from '../../base/errors.ts';
 import type { SampleBlock } from '../dataset.ts';
 import type { MtxShape, Probe } from '../probe/shapes.ts';
 import type { ParseResult, Sink } from '../tasks.ts';
 import type { TripleRules } from '../parse/rules.ts';
-import { noWording, parseFiles, type FilePlan } from './files.ts';
+import { parseFiles, type FilePlan } from './files.ts';
 import type { Session } from './session.ts';
+import { errorAt } from '../parse/codes.ts';
 
 /** Rows of a block have about as many entries as a chunk of text. */
 const BLOCK_ROWS = 1 << 17;
@@ -20,15 +20,13 @@ export function mtxTriples(
   counts = false,
 ): FilePlan & { readonly probe: Probe; readonly rules: TripleRules } {
   const { layout, pattern, mirror, shift, rows, columns, entries } = probe.shape as MtxShape;
-  const format = probe.format === 'bow' ? 'bow' : 'mtx';
   if (layout !== 'coordinate') {
     const what = counts ? 'a corpus is' : 'ratings are';
     const rule = `${what} a Matrix Market file in coordinate layout`;
-    throw new SystemError('ERR_DATA', `${probe.path}:1:1: ${rule}; found "array"`);
+    throw errorAt(probe.path, 1, 1, rule, '"array"');
   }
   return {
     probe,
-    wording: { ...noWording, format, rows, columns, entries },
     rules: {
       kind: 'triples',
       strict: shift === undefined,

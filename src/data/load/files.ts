@@ -4,28 +4,36 @@ import { assert } from '../../base/assert.ts';
 import { fromFault, SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import {
-  located,
   manyClasses,
   quoted,
   ruleOf,
+  errorAt,
   type Violation,
   type Wording,
 } from '../parse/codes.ts';
 import { lookAtFiles, open, type Asked } from '../open/look.ts';
 import { assumed } from '../probe/head.ts';
-import { labelTexts } from '../tasks.ts';
+import {
+  labelTexts,
+  type ParseResult,
+  type ParseTask,
+  type Piece,
+  type Sink,
+  type Source,
+} from '../tasks.ts';
 import type { Format, Probe } from '../probe/shapes.ts';
-import type { ParseResult, ParseTask, Piece, Sink, Source } from '../tasks.ts';
 import type { Rules } from '../parse/rules.ts';
 import { sizeOf } from './borrowed.ts';
 import type { Session } from './session.ts';
 import { askShared, isBroken, type Answers } from './shared-tasks.ts';
+import { sumOf } from '../lists.ts';
 
 /** A file, the rules for its lines, and the destination of its values. */
 export type FilePlan = {
   readonly probe: Probe;
   readonly rules: Rules;
-  readonly wording: Wording;
+  /** Facts for messages that the probe does not have. */
+  readonly wording?: Pick<Wording, 'words' | 'dates'>;
   /** Destination of the values of the task that begins with `chunk`; blocks when absent. */
   readonly sink?: (chunk: number) => Sink;
   /** Blocks only report their sizes, and keep nothing. */
@@ -63,8 +71,6 @@ export type Parsed = {
 
 /** Labels that are handled before the event loop runs: about 2 ms. */
 const LABELS_A_TURN = 10_000;
-
-export const noWording = { fields: 0, rows: 0, columns: 0, entries: 0, nameOf: String };
 
 /**
  * The probes of all files. On several hosts rank 0 examines them; a host without the file borrows it, and so do all
@@ -158,17 +164,18 @@ export function tasksOf(session: Session, plan: FilePlan): ParseTask[] {
   return Array.from({ length: Math.max(end - first, 0) }, (_, i) => task(first + i));
 }
 
-function sum(results: readonly ParseResult[], of: (result: ParseResult) => number): number {
-  return results.reduce((total, result) => total + of(result), 0);
+function wordingOf({ probe: { format, shape }, wording }: FilePlan): Wording {
+  if (shape?.kind === 'ratings') return { format: 'ratings', fields: shape.fields };
+  return { format, ...shape, ...wording };
 }
 
 /** The error of a violation; `lines` is the number of lines in the file before its task. */
 export function violationError(plan: FilePlan, lines: number, violation: Violation): SystemError {
-  const line = plan.probe.dataLine + lines + violation.line;
+  const { probe } = plan;
+  const line = probe.dataLine + lines + violation.line;
   const found = violation.found === '' ? 'the end of the line' : quoted(violation.found);
-  const rule = ruleOf(violation, plan.wording);
-  const text = located(plan.probe.path, line, violation.column, rule, found);
-  return new SystemError('ERR_DATA', text + assumed(plan.probe));
+  const rule = ruleOf(violation, wordingOf(plan));
+  return errorAt(probe.path, line, violation.column, rule, found + assumed(probe));
 }
 
 /** True if a task begins with a row before the last row of the previous task: only here both rows are known. */
@@ -209,8 +216,7 @@ async function checkPromise(
   if (rows === rules.promised) return;
   const rule = `the size line promises ${rules.promised} entries, there are ${rows}`;
   const line = plan.probe.dataLine + lines;
-  const text = located(plan.probe.path, line, 1, rule, 'the end of the file');
-  throw new SystemError('ERR_DATA', text);
+  throw errorAt(plan.probe.path, line, 1, rule, 'the end of the file');
 }
 
 /**
@@ -262,9 +268,9 @@ export async function parseFiles(
     pieces,
     tasks,
     results,
-    dropped: sum(all, (result) => result.dropped),
-    broken: sum(all, (result) => result.broken),
-    rows: sum(all, (result) => result.rows),
+    dropped: sumOf(all, (result) => result.dropped),
+    broken: sumOf(all, (result) => result.broken),
+    rows: sumOf(all, (result) => result.rows),
     bytesOnly: all.every((result) => result.bytesOnly),
     notes: all.reduce((bits, result) => bits | result.notes, 0),
   };
@@ -276,9 +282,7 @@ function sizesOf(session: Session, plans: readonly FilePlan[]): ReadonlyMap<stri
 }
 
 export function requireRows(rows: number, path: string): void {
-  if (rows > 0) return;
-  const text = `${path}:1:1: the file has no rows; found the end of the file`;
-  throw new SystemError('ERR_DATA', text);
+  if (rows === 0) throw errorAt(path, 1, 1, 'the file has no rows', 'the end of the file');
 }
 
 /** Lets the event loop run after every few thousand labels: a block can have thousands. */
@@ -304,8 +308,7 @@ export async function distinctLabels(pieces: readonly Labelled[]): Promise<Set<s
       texts.add(text);
       if (texts.size <= limits.classesMax) continue;
       const [line = 0, column = 1] = labels.places.subarray(2 * i, 2 * i + 2);
-      const place = located(piece.path, piece.firstLine + line, column, manyClasses, quoted(text));
-      throw new SystemError('ERR_DATA', place);
+      throw errorAt(piece.path, piece.firstLine + line, column, manyClasses, quoted(text));
     }
   }
   return texts;

@@ -1,10 +1,11 @@
 // Decides before parsing where the rows of a load are stored. A few chunks give an estimate of the number of rows.
 import type { Ratings, Samples } from '../dataset.ts';
-import { labelTexts, type ParseResult } from '../tasks.ts';
+import { labelTexts, type ParseResult, type Piece } from '../tasks.ts';
 import type { Probe } from '../probe/shapes.ts';
 import { tasksOf, type FilePlan } from './files.ts';
 import type { SpillFile } from '../spill/places.ts';
 import type { Session } from './session.ts';
+import { sumOf, upTo } from '../lists.ts';
 
 /** Samples or ratings before they are parsed, by their sizes. */
 export type SampleSketch = Omit<Samples, 'blocks'>;
@@ -26,15 +27,11 @@ export type Housing = {
   choose(sketch: Sketch): Promise<FilePlace | undefined>;
 };
 
-/** Estimated totals: the contents of some chunks, scaled up to all. */
+/** The blocks of some chunks, and their totals scaled up to all chunks. */
 export type Sampled = {
+  readonly pieces: readonly Piece[];
   readonly rows: number;
   readonly nonzeros: number;
-  /** Largest and smallest number of a column, or of a user; then of an item. */
-  readonly highest: number;
-  readonly lowest: number;
-  readonly highestItem: number;
-  readonly lowestItem: number;
   readonly bytesOnly: boolean;
   readonly classes: readonly string[];
 };
@@ -44,15 +41,10 @@ const sampledChunks = 16;
 
 function add(results: readonly ParseResult[], times: number): Sampled {
   const pieces = results.flatMap((result) => result.pieces);
-  const sum = (of: (piece: (typeof pieces)[number]) => number) =>
-    Math.ceil(times * pieces.reduce((all, piece) => all + of(piece), 0));
   return {
-    rows: sum(({ rows }) => rows),
-    nonzeros: sum(({ nonzeros }) => nonzeros),
-    highest: pieces.reduce((most, { highest }) => Math.max(most, highest), 0),
-    lowest: pieces.reduce((least, { lowest }) => Math.min(least, lowest), Infinity),
-    highestItem: pieces.reduce((most, { highestItem }) => Math.max(most, highestItem), 0),
-    lowestItem: pieces.reduce((least, { lowestItem }) => Math.min(least, lowestItem), Infinity),
+    pieces,
+    rows: Math.ceil(times * sumOf(pieces, ({ rows }) => rows)),
+    nonzeros: Math.ceil(times * sumOf(pieces, ({ nonzeros }) => nonzeros)),
     bytesOnly: results.every((result) => result.bytesOnly),
     classes: [...new Set(pieces.flatMap(({ labels }) => labelTexts(labels)))],
   };
@@ -63,8 +55,7 @@ export function isDecided(
   probes: readonly Pick<Probe, 'bytes'>[],
   housing: Housing | undefined,
 ): housing is Housing {
-  const text = probes.reduce((sum, { bytes }) => sum + bytes, 0);
-  return housing !== undefined && text >= housing.leastBytes;
+  return housing !== undefined && sumOf(probes, ({ bytes }) => bytes) >= housing.leastBytes;
 }
 
 /**
@@ -81,10 +72,7 @@ export async function houseRows(
   if (!isDecided(probes, housing)) return session;
   const tasks = plans.flatMap((plan) => tasksOf(session, { ...plan, measured: true }));
   const count = Math.min(tasks.length, sampledChunks);
-  const some = Array.from(
-    { length: count },
-    (_, i) => tasks[Math.floor((i * tasks.length) / count)]!,
-  );
+  const some = upTo(count).map((i) => tasks[Math.floor((i * tasks.length) / count)]!);
   const found = add(await session.askEach(some), tasks.length / count);
   const place = await housing.choose(sketch(found));
   const places = await session.talk.exchange(place ?? null);

@@ -4,7 +4,6 @@ import { readFile } from 'node:fs/promises';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { denseBlock, plainSamples, type SampleBlock } from '../dataset.ts';
-import { located } from '../parse/codes.ts';
 import type { IdxShape, Probe } from '../probe/shapes.ts';
 import { classesOfNames } from './classes.ts';
 import { sourceOf } from './files.ts';
@@ -12,10 +11,11 @@ import type { Session } from './session.ts';
 import { rowsHere } from './shares.ts';
 import { requireStorage } from './text-samples.ts';
 import type { LoadedSamples, SamplesOptions } from './sample-options.ts';
+import { errorAt } from '../parse/codes.ts';
 
 /** A binary file counts as one line; the column is the byte, from 1. */
 function sizeError(probe: Probe, column: number, rule: string, found: string): SystemError {
-  return new SystemError('ERR_DATA', located(probe.path, 1, column, rule, found));
+  return errorAt(probe.path, 1, column, rule, found);
 }
 
 const shapeOf = (probe: Probe) => probe.shape as IdxShape;

@@ -1,8 +1,7 @@
 // Lines of ratings that are left out: lines without a user, an item or a rating, and a few unreadable lines. A file
 // with many such lines is refused.
 import { code } from '../parse/codes.ts';
-import type { FilePlan, Parsed } from './files.ts';
-import { violationError } from './files.ts';
+import { violationError, type FilePlan, type Parsed } from './files.ts';
 
 /** Share of all lines that may be unreadable. Among `oneIn` lines or more, one unreadable line is always allowed. */
 const wrongMax = 0.01;

@@ -6,12 +6,12 @@
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { denseBlock, plainSamples, type SampleBlock } from '../dataset.ts';
-import { located, quoted } from '../parse/codes.ts';
+import { quoted, errorAt } from '../parse/codes.ts';
 import type { CsvRules } from '../parse/rules.ts';
 import type { MtxShape, Probe } from '../probe/shapes.ts';
 import type { Sink, Step } from '../tasks.ts';
 import { entriesBefore, mtxTriples, placeCoordinates } from './coordinates.ts';
-import { noWording, parseFiles, type FilePlan, type Parsed } from './files.ts';
+import { parseFiles, type FilePlan, type Parsed } from './files.ts';
 import type { Session } from './session.ts';
 import { ownRows } from './shares.ts';
 import { classesOf, leftOut, requireStorage } from './text-samples.ts';
@@ -27,7 +27,7 @@ function shapeOf(probe: Probe): MtxShape {
 
 function sizeError(probe: Probe, rule: string): SystemError {
   const { sizeLine, sizeText } = shapeOf(probe);
-  return new SystemError('ERR_DATA', located(probe.path, sizeLine, 1, rule, quoted(sizeText)));
+  return errorAt(probe.path, sizeLine, 1, rule, quoted(sizeText));
 }
 
 /** The plan of an array file: one value a line. */
@@ -35,10 +35,9 @@ function arrayPlan(
   probe: Probe,
   rules: Pick<CsvRules, 'labelColumn' | 'keep' | 'targets'>,
 ): FilePlan {
-  const { rows, columns, entries } = shapeOf(probe);
+  const { entries } = shapeOf(probe);
   return {
     probe,
-    wording: { ...noWording, format: 'mtx', rows, columns, entries },
     rules: {
       kind: 'csv',
       delimiter: 32,

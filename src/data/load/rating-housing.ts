@@ -7,6 +7,7 @@ import { entriesOf, openTable } from './ids.ts';
 import { arePlain, integerPlan, namedPlans } from './rating-plans.ts';
 import type { Session } from './session.ts';
 import type { RatingsOptions } from './rating-options.ts';
+import { leastOf, mostOf } from '../lists.ts';
 
 /**
  * Number of ids from the smallest to the largest one. If their span is too large for integers, ids are numbered as
@@ -21,8 +22,20 @@ function idsIn(lowest: number, highest: number, ratings: number): number {
 const sidesOf = (session: Session, found: Sampled, tables: readonly number[]) => {
   const [users, items] = tables.map((table) => entriesOf(session, table));
   return {
-    users: users ?? idsIn(found.lowest, found.highest, found.rows),
-    items: items ?? idsIn(found.lowestItem, found.highestItem, found.rows),
+    users:
+      users ??
+      idsIn(
+        leastOf(found.pieces, (p) => p.lowest),
+        mostOf(found.pieces, (p) => p.highest, 0),
+        found.rows,
+      ),
+    items:
+      items ??
+      idsIn(
+        leastOf(found.pieces, (p) => p.lowestItem),
+        mostOf(found.pieces, (p) => p.highestItem, 0),
+        found.rows,
+      ),
   };
 };
 

@@ -1,9 +1,8 @@
 // Rules for the lines of a file of ratings, for its parse tasks.
 import { assert } from '../../base/assert.ts';
-import { SystemError } from '../../base/errors.ts';
-import { located, quoted } from '../parse/codes.ts';
+import { quoted, errorAt } from '../parse/codes.ts';
 import type { Probe, RatingsShape } from '../probe/shapes.ts';
-import { noWording, type FilePlan } from './files.ts';
+import type { FilePlan } from './files.ts';
 import type { Session } from './session.ts';
 import type { RatingsOptions } from './rating-options.ts';
 
@@ -22,10 +21,6 @@ export const arePlain = (probes: readonly Probe[]): boolean =>
 export const isOfPairs = ({ shape }: Probe) =>
   shape?.kind === 'ratings' && shape.columns.rating < 0;
 
-function wordingOf(probe: Probe) {
-  return { ...noWording, format: 'ratings' as const, fields: shapeOf(probe).fields };
-}
-
 /** The field of the ratings, −1 where all are 1. @throws ERR_DATA when there must be one. */
 function ratingField(probe: Probe, { values = 'needed', like }: RatingsOptions): number {
   const { rating } = shapeOf(probe).columns;
@@ -38,7 +33,7 @@ function ratingField(probe: Probe, { values = 'needed', like }: RatingsOptions):
       : 'ratings are needed to compare predictions with: name their column with --rating';
   const { names, fields } = shapeOf(probe);
   const found = names.length > 0 ? quoted(names.join(', ')) : `${fields} columns`;
-  throw new SystemError('ERR_DATA', located(probe.path, probe.dataLine, 1, rule, found));
+  throw errorAt(probe.path, probe.dataLine, 1, rule, found);
 }
 
 const separators: Readonly<Record<string, 'blanks' | '::' | undefined>> = {
@@ -52,7 +47,6 @@ export function integerPlan(probe: Probe, options: RatingsOptions): FilePlan {
   const separator = separators[String.fromCharCode(shapeOf(probe).delimiter)];
   return {
     probe,
-    wording: wordingOf(probe),
     rules: {
       kind: 'triples',
       strict: false,
@@ -104,7 +98,6 @@ function namedPlan(
   const rating = ratingField(probe, options);
   return {
     probe,
-    wording: wordingOf(probe),
     rules: {
       kind: 'named',
       delimiter,

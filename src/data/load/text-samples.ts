@@ -5,15 +5,12 @@ import { denseBlock, plainSamples, type Labelling, type SampleBlock } from '../d
 import type { Probe } from '../probe/shapes.ts';
 import type { Step } from '../tasks.ts';
 import { classesOfSamples, numberGroups } from './classes.ts';
-import { noWording, parseFiles, requireRows, type Parsed, type PlacedPiece } from './files.ts';
+import { parseFiles, requireRows, type Parsed, type PlacedPiece } from './files.ts';
 import { houseRows, type Sampled } from './housing.ts';
 import type { Session } from './session.ts';
 import { fetchRows, ownRows } from './shares.ts';
 import type { LoadedSamples, SamplesOptions } from './sample-options.ts';
-
-function total(pieces: readonly PlacedPiece[], of: (piece: PlacedPiece) => number): number {
-  return pieces.reduce((sum, piece) => sum + of(piece), 0);
-}
+import { mostOf, sumOf } from '../lists.ts';
 
 const isHere = ({ here }: PlacedPiece) => here;
 
@@ -95,9 +92,9 @@ export async function loadLibsvm(
     bare: like !== undefined || labels === 'none',
     queries: group !== undefined,
   };
-  const wording = { ...noWording, format: 'libsvm' as const };
-  const plans = probes.map((probe) => ({ probe, rules, wording }));
-  const session = await houseRows(given, plans, options.housing, ({ highest, ...found }) => {
+  const plans = probes.map((probe) => ({ probe, rules }));
+  const session = await houseRows(given, plans, options.housing, (found) => {
+    const highest = mostOf(found.pieces, (piece) => piece.highest, 0);
     const sparse = { storage: 'csr', stride: 0, base: 1, columns: highest } as const;
     return { ...sketched(found, labels), ...sparse };
   });
@@ -105,7 +102,7 @@ export async function loadLibsvm(
   requireRows(parsed.rows, path);
   const { pieces, rows } = parsed;
   const base = like?.base ?? (pieces.some(({ lowest }) => lowest === 0) ? 0 : 1);
-  const highest = pieces.reduce((most, piece) => Math.max(most, piece.highest), base - 1);
+  const highest = mostOf(pieces, (piece) => piece.highest, base - 1);
   const columns = like?.columns ?? highest - base + 1;
   const merged = await classesOf(parsed, options);
   // Without other information, the kernel took the indices for 1-based.
@@ -126,7 +123,7 @@ export async function loadLibsvm(
     base,
     rows,
     ...ownRows(session, blocks, { rows, stride: 0, storage: 'csr' }),
-    nonzeros: total(pieces, (piece) => piece.nonzeros),
+    nonzeros: sumOf(pieces, (piece) => piece.nonzeros),
     classes: merged.classes,
     ...(group !== undefined && { groups: await numberGroups(parsed, `${path} has no qid: entry`) }),
     warnings: [

@@ -4,7 +4,7 @@ import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import { SystemError } from '../../base/errors.ts';
 import { isGzip } from '../../base/packings.ts';
-import { located, quoted } from '../parse/codes.ts';
+import { quoted, errorAt } from '../parse/codes.ts';
 import { isBinary } from '../probe/unknown.ts';
 import { damageOf } from './packed/damage.ts';
 import { wrappingOf } from './recognise.ts';
@@ -54,10 +54,7 @@ export async function documentAt(
   const wrapping = wrappingOf(head, task);
   if (wrapping === undefined && isBinary(bytes)) {
     const rule = 'a document is text, this is binary data; take the text out of it first';
-    throw new SystemError(
-      'ERR_DATA',
-      located(path, 1, 1, rule, quoted(bytes.toString('utf8', 0, 20))),
-    );
+    throw errorAt(path, 1, 1, rule, quoted(bytes.toString('utf8', 0, 20)));
   }
   if (wrapping === undefined) return { text: bytes.toString(), isGuessed: false };
   if (wrapping !== 'text' && !wrapping.startsWith('utf-')) {

@@ -1,9 +1,8 @@
 // Text as parsers read it: composed characters (NFC), line feeds between lines, and no line break
 // inside a quoted field. A record that loses line breaks is followed by as many empty lines, which
 // parsers skip and count: every line keeps its number.
-import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { located, quoted } from '../parse/codes.ts';
+import { quoted, errorAt } from '../parse/codes.ts';
 import { closingBelow, leftOpen, QUOTE, withoutBackslashes, withQuoted } from './quotes.ts';
 
 /** Takes text in pieces of any size and gives out whole lines. */
@@ -53,7 +52,7 @@ function createJoiner(path: string, delimiter: string) {
     const rule = `a quoted field begins here and is not closed; ${remedy}`;
     const column = Buffer.byteLength(text.slice(0, at)) + 1;
     const found = quoted(text.slice(at, at + 50));
-    return new SystemError('ERR_DATA', located(path, line, column, rule, found));
+    return errorAt(path, line, column, rule, found);
   };
   /** The open quote is text: the lines are read again. */
   const reopen = (from: Open): void => {

@@ -10,6 +10,7 @@ import { isFolder } from './paths.ts';
 import { isPipe, receive } from './pipe.ts';
 import type { Wrapped, Wrapping } from './task.ts';
 import type { TextFile } from './text-folder.ts';
+import { someOf } from '../lists.ts';
 
 export type Asked = Omit<ProbeTask, 'kind' | 'path' | 'place' | 'text' | 'known'>;
 
@@ -106,7 +107,7 @@ export async function gatherTexts(
   texts.opened(path, { was: TEXTS, content: 'table', names: true, notes: [] });
   const each = 'each was read in the encoding that suits its words; --encoding names one';
   if (guessed > 0) tell({ text: `${guessed} documents are not UTF-8; ${each}`, doubt: true });
-  const some = left.slice(0, 5).join(', ') + (left.length > 5 ? ', …' : '');
+  const some = someOf(left);
   if (left.length > 0) tell({ text: `left out, for they are no texts: ${some}`, doubt: true });
 }
 

@@ -1,11 +1,10 @@
 // Rewrites text with oddities, without any.
-import { SystemError } from '../../base/errors.ts';
-import { located } from '../parse/codes.ts';
 import { readPieces } from '../parse/stream.ts';
 import { encodingOf } from './encoding/encoding.ts';
 import { createPlainer } from './lines.ts';
 import { withOutput } from './output.ts';
 import type { Opened, OpenTask } from './task.ts';
+import { errorAt } from '../parse/codes.ts';
 
 /** Decodes strictly: text is never merged into replacement characters. */
 function decodeAll({ path }: OpenTask, decode: () => string, lines: number): string {
@@ -16,7 +15,7 @@ function decodeAll({ path }: OpenTask, decode: () => string, lines: number): str
     const rule =
       'the text must be in the encoding that was named or guessed: --encoding names another';
     const found = 'bytes that are none of its characters';
-    throw new SystemError('ERR_DATA', located(path, lines + 1, 1, rule, found), { cause });
+    throw errorAt(path, lines + 1, 1, rule, found);
   }
 }
 

@@ -1,11 +1,9 @@
 // Texts with a file each as a table. Their classes are folders, as 20 Newsgroups and scikit-learn's load_files have them:
 //
 //     news/sport/1.txt    news/money/1    ──>    text,class
-import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { headOf } from '../bytes.ts';
 import { isImage } from '../images/header.ts';
-import { located } from '../parse/codes.ts';
 import { isBinary } from '../probe/unknown.ts';
 import type { Session } from '../load/session.ts';
 import { documentAt } from './document.ts';
@@ -14,6 +12,7 @@ import { classFolder, partsOf, refuseParts, textColumn } from './parts.ts';
 import { namedFiles, type NamedFile } from './paths.ts';
 import type { Cell } from './tables/cells.ts';
 import { writeRow } from './tables/rows.ts';
+import { errorAt } from '../parse/codes.ts';
 
 /** Files that are not texts, but data or a program. */
 const others = /\.(csv|tsv|jsonl?|xlsx?|parquet|arff|libsvm|svm|npy|npz|idx|gz|zip|py|ipynb|xml)$/i;
@@ -67,7 +66,7 @@ function checkLength(path: string, text: string): void {
   const bytes = text.length > limits.lineBytesMax / 4 ? Buffer.byteLength(text) : 0;
   if (bytes <= limits.lineBytesMax) return;
   const rule = `a document has at most ${limits.lineBytesMax} bytes; cut it into parts`;
-  throw new SystemError('ERR_DATA', located(path, 1, 1, rule, `${bytes} bytes`));
+  throw errorAt(path, 1, 1, rule, `${bytes} bytes`);
 }
 
 /** Number of files that are read at the same time. */

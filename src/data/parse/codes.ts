@@ -1,4 +1,5 @@
 // Descriptions of the errors that parse kernels find. assembly/parse/codes.ts has the same numbers.
+import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 
 export const code = {
@@ -48,17 +49,24 @@ export type Violation = {
 
 /** Facts about the file that the descriptions use. */
 export type Wording = {
-  readonly format: 'libsvm' | 'csv' | 'ratings' | 'mtx' | 'bow' | 'lda-c';
-  readonly fields: number;
-  /** Name of a field, as the user knows it. */
-  nameOf(field: number): string;
+  readonly format: string;
+  readonly fields?: number;
+  readonly names?: readonly string[];
   /** Matrix Market: rows, columns and entries that the file promises. */
-  readonly rows: number;
-  readonly columns: number;
-  readonly entries: number;
+  readonly rows?: number;
+  readonly columns?: number;
+  readonly entries?: number;
+  /** Lines of counts: size of the vocabulary. */
+  readonly words?: number;
   /** Documents: the form of the column's other dates, if that is why one is refused. */
-  readonly dates?: string;
+  readonly dates?: string | undefined;
 };
+
+/** Name of a line's field in messages: "age", or 3 (counted from 0). */
+export function fieldName({ names }: Pick<Wording, 'names'>, field: number): string {
+  const name = names?.[field] ?? '';
+  return name === '' ? `${field} (counted from 0)` : quoted(name);
+}
 
 function number(found: string): string {
   if (/^["+-]*(nan|inf)/i.test(found))
@@ -104,15 +112,16 @@ function fieldNumber(found: string, field: number, wording: Wording): string {
   const remedy = isText
     ? '; features are numbers: encode the text as numbers or drop the column'
     : '';
-  return `column ${wording.nameOf(field)}: ${what}${remedy}`;
+  return `column ${fieldName(wording, field)}: ${what}${remedy}`;
 }
 
-const fieldsText = (count: number) => `${count} field${count === 1 ? '' : 's'}`;
+const fieldsText = (count = 0) => `${count} field${count === 1 ? '' : 's'}`;
 
-function dateRule({ nameOf, dates }: Wording, field: number): string {
+function dateRule(wording: Wording, field: number): string {
+  const { dates } = wording;
   const usual = 'a date is a year, YYYY-MM-DD, 4 Mar 2001 or another usual form';
   const rule = dates === undefined ? usual : `a date is as the others of the column, ${dates}`;
-  return `column ${nameOf(field)}: ${rule}; where there is none, leave the field empty`;
+  return `column ${fieldName(wording, field)}: ${rule}; where there is none, leave the field empty`;
 }
 
 type Say = (violation: Violation, wording: Wording) => string;
@@ -124,7 +133,7 @@ function emptyField({ field }: Violation, wording: Wording): string {
   if (wording.format === 'ratings') {
     return `user item rating expected; ${idWords[field]} is missing`;
   }
-  return `column ${wording.nameOf(field)}: the value is missing; fill it in or remove the row`;
+  return `column ${fieldName(wording, field)}: the value is missing; fill it in or remove the row`;
 }
 
 const rules: Readonly<Record<number, Say>> = {
@@ -158,12 +167,14 @@ const rules: Readonly<Record<number, Say>> = {
   [code.afterQuote]: () => 'a delimiter or the line end must follow a closing quote',
   [code.manyEntries]: (_, { entries }) =>
     `the size line promises ${entries} entries, there are more`,
-  [code.badCount]: ({ found, field }, { format, nameOf }) =>
-    format === 'csv' ? `column ${nameOf(field)}: ${countOf(found)}` : countOf(found),
+  [code.badCount]: ({ found, field }, wording) =>
+    wording.format === 'csv'
+      ? `column ${fieldName(wording, field)}: ${countOf(found)}`
+      : countOf(found),
   [code.badTerms]: ({ field }) =>
     `a line is \`M word:count …\` with M pairs; the pairs here are ${field}`,
-  [code.highWord]: ({ field }, { columns }) =>
-    `a word is at most ${field}: the vocabulary has ${columns} words`,
+  [code.highWord]: ({ field }, { words }) =>
+    `a word is at most ${field}: the vocabulary has ${words} words`,
   [code.badDate]: ({ field }, wording) => dateRule(wording, field),
   [code.rowOrder]: ({ field }) =>
     `documents that are read into a file ascend; the one before is ${field}: ` +
@@ -184,7 +195,7 @@ export function quoted(text: string): string {
   return JSON.stringify(short);
 }
 
-/** `file:line:column: rule; found "text"` */
-export function located(path: string, line: number, column: number, rule: string, found: string) {
-  return `${path}:${line}:${column}: ${rule}; found ${found}`;
+/** The error `file:line:column: rule; found "text"`. */
+export function errorAt(path: string, line: number, column: number, rule: string, found: string) {
+  return new SystemError('ERR_DATA', `${path}:${line}:${column}: ${rule}; found ${found}`);
 }

@@ -9,6 +9,7 @@ import { usualCells } from './delimiter.ts';
 import type { Dialect } from './dialect.ts';
 import type { HeadLine } from './head.ts';
 import { candidates } from './roles.ts';
+import { countsOf, upTo } from '../lists.ts';
 
 const delimiters = [',', ';', '\t', '|', ' '];
 const betweenItems = [',', ';', '|', '/', ' + ', ' & '];
@@ -67,8 +68,7 @@ function betweenOf(cells: readonly string[]): string | undefined {
   return betweenItems.find((between) => {
     const distinct = [...new Set(cells)].map((cell) => choicesIn(cell, between));
     const parts = distinct.flat();
-    const seen = new Map<string, number>();
-    for (const part of parts) seen.set(part, (seen.get(part) ?? 0) + 1);
+    const seen = countsOf(parts);
     const shared = parts.filter((part) => seen.get(part)! > 1).length;
     const several = distinct.filter(({ length }) => length > 1).length;
     return several >= sharedMin * distinct.length && shared >= sharedMin * parts.length;
@@ -80,7 +80,7 @@ function cellBaskets({ names, rows, first, columns }: Dialect): Baskets | undefi
   const isRating = (column: number) => cellsOf(column).every((cell) => kindOf(cell) === 'number');
   if (first === undefined || candidates('rating', names).best.some(isRating)) return undefined;
   const { best: named } = candidates('item', names);
-  const open = named.length > 0 ? named : Array.from({ length: columns }, (_, i) => i);
+  const open = named.length > 0 ? named : upTo(columns);
   const isDated = (column: number) => cellsOf(column).every((cell) => kindOf(cell) === 'date');
   const lists = open.flatMap((column) => {
     if (isDated(column)) return [];
@@ -89,7 +89,7 @@ function cellBaskets({ names, rows, first, columns }: Dialect): Baskets | undefi
   });
   const [list] = lists;
   if (list === undefined || lists.length > 1 || named.length > 1) return undefined;
-  const others = Array.from({ length: columns }, (_, i) => i).filter((i) => i !== list.column);
+  const others = upTo(columns).filter((i) => i !== list.column);
   const [person] = candidates('user', names).best;
   const id = person ?? others.find((column) => areDistinct(cellsOf(column))) ?? -1;
   const place = { from: list.column, to: list.column + 1, between: list.between };

@@ -1,13 +1,46 @@
 // Settings for the reader of a CSV file, from its first lines.
 import type { CsvShape } from './shapes.ts';
 import type { ProbeTask } from '../tasks.ts';
-import { quoted } from '../parse/codes.ts';
 import { columnsOf, isNumber } from './cells.ts';
-import { distinctNames, equalNames } from './column-names.ts';
 import { readDialect, type Dialect } from './dialect.ts';
 import { findBelow } from './below.ts';
 import { layoutOf } from './layout.ts';
 import { dataError, firstAndLast, headLines, tableLines, type Head } from './head.ts';
+import { someOf, where } from '../lists.ts';
+
+/**
+ * Unique names of columns. Of equal names the first stays, and the others get a number, as in pandas and R: score,
+ * group, score.1. Columns without a name stay so.
+ */
+export function distinctNames(headings: readonly string[]): readonly string[] {
+  const taken = new Set(headings);
+  if (taken.size === headings.length) return headings;
+  const seen = new Map<string, number>();
+  return headings.map((heading) => {
+    const before = seen.get(heading);
+    seen.set(heading, before ?? 0);
+    if (heading === '' || before === undefined) return heading;
+    let number = before + 1;
+    while (taken.has(`${heading}.${number}`)) number++;
+    seen.set(heading, number);
+    const name = `${heading}.${number}`;
+    taken.add(name);
+    return name;
+  });
+}
+
+export function equalNames(
+  headings: readonly string[],
+  names: readonly string[],
+): string | undefined {
+  const renamed = names.filter((name, at) => name !== headings[at]);
+  const [first] = renamed;
+  if (first === undefined) return undefined;
+  const heading = headings[names.indexOf(first)] ?? '';
+  const count = headings.filter((other) => other === heading).length;
+  const some = someOf(renamed);
+  return `${count} columns are named "${heading}": all but the first get a number (${some})`;
+}
 
 /** Most fields of a row: the parser's scratch holds one row more than a chunk of text can have, at 4 bytes a field. */
 const FIELDS_MAX = 1 << 21;
@@ -31,13 +64,11 @@ const areRising = (cells: readonly string[]) =>
 /** Facts of the first rows that tell whether a table may have plain numbers alone. */
 function firstFacts({ rows, columns, delimiter }: Dialect) {
   const all = columnsOf(rows, columns);
-  const where = (test: (cells: readonly string[]) => boolean) =>
-    all.flatMap((cells, column) => (test(cells) ? [column] : []));
   const has = (test: RegExp) => rows.some((row) => row.some((cell) => test.test(cell)));
   return {
-    texts: where((cells) => !cells.every(isPlain)),
-    rising: where(areRising),
-    measured: where(areMeasured),
+    texts: where(all, (cells) => !cells.every(isPlain)),
+    rising: where(all, areRising),
+    measured: where(all, areMeasured),
     ...((has(MISSING_CODE) || (delimiter === ';' && has(THOUSANDS))) && { unclear: true as const }),
   };
 }
@@ -96,10 +127,4 @@ export function csvShape(head: Head, task: ProbeTask) {
     ...(isTold && { notes: found }),
     ...(wrapped && { wrapped }),
   };
-}
-
-/** Name of a line's field in messages: "age", or 3 (counted from 0). */
-export function fieldName(shape: CsvShape, field: number): string {
-  const name = shape.names[field] ?? '';
-  return name === '' ? `${field} (counted from 0)` : quoted(name);
 }

@@ -15,6 +15,7 @@ import {
   splitCells,
   type Rows,
 } from './cells.ts';
+import { countsOf } from '../lists.ts';
 
 /** In the order in which they are preferred. */
 export const DELIMITERS = [',', '\t', ';', '|', ' '];
@@ -36,8 +37,7 @@ export type Known = Pick<ProbeTask, 'delimiter' | 'header' | 'names' | 'columns'
 
 /** The most frequent number of cells in a row, the first of equally frequent ones, and its share of the rows. */
 export function usualCells(rows: Rows) {
-  const counts = new Map<number, number>();
-  for (const cells of rows) counts.set(cells.length, (counts.get(cells.length) ?? 0) + 1);
+  const counts = countsOf(rows.map((cells) => cells.length));
   const [cells = 0, lines = 0] = [...counts].sort((a, b) => b[1] - a[1])[0] ?? [];
   return { cells, share: lines / Math.max(rows.length, 1) };
 }

@@ -12,6 +12,7 @@ import { kindOf, splitCells } from './cells.ts';
 import { findDelimiter, usualCells, type Known } from './delimiter.ts';
 import type { HeadLine } from './head.ts';
 import { findNames, isRule, judgeHeader, linesAbout, namesBeside, type Split } from './names.ts';
+import { someOf } from '../lists.ts';
 
 export type Dialect = {
   readonly delimiter: string;
@@ -150,7 +151,7 @@ export function readDialect(all: readonly HeadLine[], known: Known): Dialect {
   const skip = found.skip + about;
   if (about > 0 && !isRule(cells[found.skip] ?? [])) {
     const unit = cells[found.skip] ?? [];
-    const some = unit.slice(0, 8).join(', ') + (unit.length > 8 ? ', …' : '');
+    const some = someOf(unit, 8);
     const [line, last] = [found.skip, skip - 1].map((at) => table[at]?.line.number);
     doubts.push(
       about === 1

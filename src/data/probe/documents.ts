@@ -6,6 +6,7 @@ import { QUOTED } from './delimiter.ts';
 import { csvShape } from './csv.ts';
 import { readDialect } from './dialect.ts';
 import { tableLines, type Head } from './head.ts';
+import { where } from '../lists.ts';
 
 /** Usual names of the column of texts. If a table has several such columns, the first one counts. */
 export const textNames = [
@@ -81,9 +82,9 @@ function longestOf(table: Table): number {
 }
 
 /** Finds a table whose columns are counts, but for at most two: names of documents, and labels. */
-function countsOf(table: Table) {
+function countColumns(table: Table) {
   const { names } = table;
-  const texts = names.flatMap((_, field) => (column(table, field).every(isCount) ? [] : [field]));
+  const texts = where(names, (_, field) => !column(table, field).every(isCount));
   if (texts.length > 2 || names.length - texts.length < 2) return undefined;
   const name = texts.includes(0) || NUMBERS.test(names[0] ?? '') ? 0 : -1;
   const [label = -1, more] = texts.filter((field) => field !== name);
@@ -104,7 +105,7 @@ export function documentsEvidence(head: Head, task: ProbeTask): string | undefin
   if (hasName(names, ['text'])) return 'its first line names a column `text`';
   if (!isEven) return undefined;
   if (hasName(names, textNames)) return 'its first line names a column of texts';
-  if (countsOf(table) !== undefined) return 'its columns are words with their counts';
+  if (countColumns(table) !== undefined) return 'its columns are words with their counts';
   const isText = meanWords(column(table, longestOf(table))) >= TEXT_WORDS;
   const isTable =
     task.delimiter !== undefined ||
@@ -118,7 +119,7 @@ export function documentsShape(head: Head, task: ProbeTask) {
   const table = tableOf(head, task);
   const { names = [], isEven = false } = table ?? {};
   const hasTexts = hasName(names, textNames);
-  const counts = !hasTexts && isEven ? countsOf(table!) : undefined;
+  const counts = !hasTexts && isEven ? countColumns(table!) : undefined;
   // The line above columns of counts has the words.
   const words = names.some(
     (cell, field) => field !== counts?.name && field !== counts?.label && !isCount(cell),

@@ -1,8 +1,8 @@
 // The beginning of a file, as lines, which probes examine.
-import { SystemError } from '../../base/errors.ts';
 import { closingBelow, leftOpen, withoutBackslashes } from '../open/quotes.ts';
 import type { Probe } from './shapes.ts';
 import type { ProbeTask } from '../tasks.ts';
+import { errorAt } from '../parse/codes.ts';
 
 export type Detected = Required<Pick<Probe, 'format' | 'evidence'>>;
 
@@ -34,16 +34,13 @@ export type HeadLine = {
   readonly text: string;
 };
 
-export function dataError(
+export const dataError = (
   head: Head,
   line: HeadLine | undefined,
   column: number,
   rule: string,
   found: string,
-) {
-  const place = `${head.path}:${line?.number ?? 1}:${column}`;
-  return new SystemError('ERR_DATA', `${place}: ${rule}; found ${found}`);
-}
+) => errorAt(head.path, line?.number ?? 1, column, rule, found);
 
 /** At most `most` whole lines of the head that are not blank. */
 export function headLines(head: Head, most: number, skip: RegExp = /^\s*$/): HeadLine[] {

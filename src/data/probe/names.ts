@@ -7,6 +7,7 @@
 import { isMoment, isNumber, isQuestion, isText, kindOf, type Rows } from './cells.ts';
 import type { Known } from './delimiter.ts';
 import type { HeadLine } from './head.ts';
+import { someOf } from '../lists.ts';
 
 export type Split = { readonly line: HeadLine; readonly cells: readonly string[] };
 
@@ -214,7 +215,7 @@ export function findNames(rows: Rows, known: Known, others: readonly string[] = 
   const grouped = header === false || others.length > 0 ? undefined : groupedNames(rows);
   if (grouped !== undefined) {
     [names, skip] = [grouped.names, grouped.lines];
-    const some = names.slice(0, 4).join(', ') + (names.length > 4 ? ', …' : '');
+    const some = someOf(names, 4);
     const lines = skip === 2 ? 'two' : 'three';
     doubts.push(`${lines} lines have the names of the columns, which are read as ${some}`);
   } else {

@@ -3,6 +3,7 @@ import { truthValues } from '../../base/truths.ts';
 import { spellingsOf } from '../table/codes.ts';
 import { kindOf } from './cells.ts';
 import type { Mark } from './shapes.ts';
+import { upTo } from '../lists.ts';
 
 const words = {
   '2':
@@ -62,7 +63,7 @@ const STARS = /^([★⭐]\ufe0f?)*[☆✩]*$/u;
 /** A rating with signs or words around the number, or a half: ４ · 4/5 · 4 stars · 4.0 out of 5 stars · 3½ */
 const WRITTEN =
   /^([^\d\uff10-\uff19]*?)([\d\uff10-\uff19]{1,3}(?:[.,．][\d\uff10-\uff19]+)?)(½?)((?: ?\/ ?\d+| ?\p{L}[\p{L} ]*(?: \d+)?(?: \p{L}+)?)?)$/u;
-const SCALE = Array.from({ length: 11 }, (_, rating) => rating);
+const SCALE = upTo(11);
 
 /** The ratings from 0 to 10, written like the given cell, such as 4/5; empty for a cell that is no rating. */
 function scaleOf(cell: string): readonly Mark[] {

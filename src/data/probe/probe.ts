@@ -5,8 +5,8 @@ import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { openBytes } from '../bytes.ts';
 import type { ProbeTask, ResultOf } from '../tasks.ts';
-import { type Format, type Probe } from './shapes.ts';
-import { quoted } from '../parse/codes.ts';
+import type { Format, Probe } from './shapes.ts';
+import { quoted, errorAt } from '../parse/codes.ts';
 import { assumed, dataError, hasTable, hasWrappedCells, looksIdx, type Head } from './head.ts';
 import { csvShape } from './csv.ts';
 import { bagShape, bowShape, detectCorpus } from './corpus.ts';
@@ -190,10 +190,7 @@ export function probe(task: ProbeTask): ResultOf<ProbeTask> {
   for (const wanted of HEAD_BYTES) {
     const head = readHead(given, wanted, task.purpose);
     if (head.text.length === 0) {
-      throw new SystemError(
-        'ERR_DATA',
-        `${task.path}:1:1: the file has no data; found the end of the file`,
-      );
+      throw errorAt(task.path, 1, 1, 'the file has no data', 'the end of the file');
     }
     const wrapping = wrappingOf(head, task);
     if (wrapping !== undefined) return { kind: 'wrapped', wrapping };
@@ -206,5 +203,5 @@ export function probe(task: ProbeTask): ResultOf<ProbeTask> {
     if (head.whole) break;
   }
   const rule = `a line has at most ${limits.lineBytesMax} bytes`;
-  throw new SystemError('ERR_DATA', `${task.path}:1:1: ${rule}; found a longer one`);
+  throw errorAt(task.path, 1, 1, rule, 'a longer one');
 }

@@ -2,10 +2,11 @@
 // names of such columns, in many languages.
 import { SystemError } from '../../base/errors.ts';
 import type { RatingNames } from '../dataset.ts';
-import { located, quoted } from '../parse/codes.ts';
+import { quoted, errorAt } from '../parse/codes.ts';
 import type { RatingColumns } from './shapes.ts';
 import { kindOf } from './cells.ts';
 import { areOpinions, marksOf } from './opinions.ts';
+import { someOf, upTo, where } from '../lists.ts';
 
 type Role = keyof RatingColumns;
 
@@ -114,9 +115,7 @@ export const isVisit = (name: string): boolean => patterns.user.at(-1)!.test(pla
 
 /** Columns for a role: `best` have its surest names, `others` less sure ones. */
 export function candidates(role: Role, names: readonly string[]) {
-  const found = patterns[role].map((pattern) =>
-    names.flatMap((name, column) => (pattern.test(plain(name)) ? [column] : [])),
-  );
+  const found = patterns[role].map((pattern) => where(names, (name) => pattern.test(plain(name))));
   const [best = [], ...others] = found.filter((columns) => columns.length > 0);
   return { best, others: others.flat() };
 }
@@ -128,9 +127,9 @@ export function hasRoles(cells: readonly string[]): boolean {
 const remedy = 'say which with --user COLUMN --item COLUMN --rating COLUMN, by name or number';
 
 function unclear({ path, line, names, columns }: TableHead, rule: string): SystemError {
-  const shown = names.slice(0, 12).join(', ') + (names.length > 12 ? ', …' : '');
+  const shown = someOf(names, 12);
   const found = names.length > 0 ? quoted(shown) : `${columns} columns without names`;
-  return new SystemError('ERR_DATA', located(path, line, 1, `${rule}; ${remedy}`, found));
+  return errorAt(path, line, 1, `${rule}; ${remedy}`, found);
 }
 
 function listed(head: TableHead, columns: readonly number[]): string {
@@ -168,9 +167,9 @@ function ratingsAmong(head: TableHead, open: readonly number[]): readonly number
   const numeric = open.filter((column) => isNumeric(head, column));
   if (numeric.length > 0) return numeric;
   if (open.some((column) => rows.some((row) => /\d/.test(row[column] ?? '')))) return open;
-  const opinions = names.flatMap((name, column) => {
+  const opinions = where(names, (name, column) => {
     const isOpinion = areOpinions(rows.map((row) => row[column] ?? ''));
-    return isOpinion && !states.test(plain(name)) ? [column] : [];
+    return isOpinion && !states.test(plain(name));
   });
   return opinions.length === 1 ? opinions : open;
 }
@@ -198,8 +197,9 @@ function byNames(head: TableHead, found: Map<Role, number>, notes: string[]): vo
       notes.push(`${path}: ${chosen}; --rating names another`);
     }
   }
-  const left = names.flatMap((name, column) =>
-    taken().has(column) || plain(name) === '' || beside.test(plain(name)) ? [] : [column],
+  const left = where(
+    names,
+    (name, column) => !taken().has(column) && plain(name) !== '' && !beside.test(plain(name)),
   );
   const open = roles.filter((role) => !found.has(role));
   const places = [...found].every(([role, column]) => column === roles.indexOf(role));
@@ -232,7 +232,7 @@ export const timesFrom = 1e8;
 /** The column with the time of a rating: by its name, else by numbers as large as times. */
 export function timeOf({ names, columns, rows }: TableHead, roles: RatingColumns): number {
   const taken = new Set(Object.values(roles));
-  const free = Array.from({ length: columns }, (_, column) => column).filter((c) => !taken.has(c));
+  const free = upTo(columns).filter((c) => !taken.has(c));
   const named = free.find((column) => times.test(plain(names[column] ?? '')));
   if (named !== undefined || names.length > 0) return named ?? -1;
   const isTime = (column: number) => rows.every((row) => Number(row[column] ?? '') >= timesFrom);
@@ -255,7 +255,7 @@ function byPlace(head: TableHead, found: Map<Role, number>): void {
   for (const role of roles) {
     if (found.has(role)) continue;
     const taken = new Set(found.values());
-    const free = Array.from({ length: head.columns }, (_, i) => i).filter((i) => !taken.has(i));
+    const free = upTo(head.columns).filter((i) => !taken.has(i));
     const rating = role === 'rating' ? free.find((column) => mayRate(head, column)) : undefined;
     const column = rating ?? free[0];
     if (column !== undefined) found.set(role, column);

@@ -2,7 +2,6 @@
 import { SystemError } from '../../base/errors.ts';
 import type { Session } from '../load/session.ts';
 import { requireStorage } from '../load/text-samples.ts';
-import { located } from '../parse/codes.ts';
 import { lacksLabel } from '../missing.ts';
 import { isMoment, isNumber } from '../probe/cells.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
@@ -17,6 +16,8 @@ import { placeOf, type Schema } from './schema.ts';
 import type { Studied } from './study.ts';
 import { fieldsOf } from './targets.ts';
 import type { LoadedSamples, SamplesFacts, SamplesOptions } from '../load/sample-options.ts';
+import { errorAt } from '../parse/codes.ts';
+import { upTo } from '../lists.ts';
 
 type Probes = readonly [Probe, ...Probe[]];
 
@@ -84,7 +85,7 @@ function plainColumns(probe: Probe, label: number, options: SamplesOptions): Stu
   const { names, headings, hasHeader, fields } = probe.shape as CsvShape;
   const placeAt = (at: number) =>
     placeOf({ name: names[at] ?? '', heading: headings[at] ?? '', at });
-  const positions = Array.from({ length: fields }, (_, at) => at).filter((at) => at !== label);
+  const positions = upTo(fields).filter((at) => at !== label);
   const own = positions.slice(0, like?.columns);
   const schema: Schema = like?.schema ?? {
     named: hasHeader,
@@ -127,7 +128,7 @@ function columnsByPlace(
   if (features >= columns) return plainColumns(probe, at, options);
   const rule = `the training data has ${columns} feature columns`;
   const found = `${features} feature columns`;
-  throw new SystemError('ERR_DATA', located(probe.path, probe.dataLine, 1, rule, found));
+  throw errorAt(probe.path, probe.dataLine, 1, rule, found);
 }
 
 export async function loadCsv(

@@ -1,9 +1,10 @@
 // Finds columns of a table that options name: by name, or by position from 0.
 import { refuse, SystemError } from '../../base/errors.ts';
 import { didYouMean } from '../../base/suggest.ts';
-import { located, quoted } from '../parse/codes.ts';
+import { quoted, errorAt } from '../parse/codes.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
 import { folded } from './rewritten-names.ts';
+import { someOf } from '../lists.ts';
 
 export type Named = {
   readonly name: string;
@@ -14,7 +15,7 @@ export type Named = {
 
 function unknownColumn(columns: readonly Named[], text: string, option: string): SystemError {
   const names = columns.map(({ name, at }) => (name === '' ? String(at) : name));
-  const known = names.slice(0, 12).join(', ') + (names.length > 12 ? ', …' : '');
+  const known = someOf(names, 12);
   const several = text.split(',').map((name) => name.trim());
   if (option === 'label' && several.length > 1 && several.every((name) => names.includes(name))) {
     const single = '--label names one column, and a model predicts that alone';
@@ -91,7 +92,7 @@ function requireLike(first: Probe, other: Probe): void {
     areNamed && differs >= 0
       ? `${quoted(b.names[differs]!)} as column ${differs + 1}, not ${quoted(a.names[differs] ?? '')}`
       : `${b.fields} columns`;
-  throw new SystemError('ERR_DATA', located(other.path, 1, 1, rule, found));
+  throw errorAt(other.path, 1, 1, rule, found);
 }
 
 /** Files that follow one another have the same columns in the same order. @throws ERR_DATA */

@@ -59,9 +59,6 @@ export const CATEGORIES_MAX = 65_536;
 /** Least number of rows for each value of an identifier that can be a category: shops are, customers are not. */
 const ROWS_EACH = 5;
 
-export const sorted = (texts: Iterable<string>) =>
-  [...texts].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
-
 function areTruths(texts: readonly string[]): boolean {
   const found = new Set(texts.map((text) => text.toLowerCase()));
   return found.size === 2 && truthPairs.some((pair) => pair.every((text) => found.has(text)));
@@ -126,7 +123,7 @@ export function areParts(texts: readonly string[]): boolean {
 /** Judges a column of texts: truth values, categories, and texts with too many different values. */
 function judgeTexts(column: ColumnFacts): Judged {
   const { numbers, dated, many } = column;
-  const categories = sorted(column.texts.keys());
+  const categories = [...column.texts.keys()].sort();
   if (numbers === 0 && !many && areParts(categories)) return out('part');
   const why = dated ? undefined : tooDistinct(column);
   const units = many || dated ? [] : unitDoubts(column);
@@ -291,7 +288,7 @@ export function judgeColumn(
   if (asked === 'text') return judged({ kind: 'words' });
   if (asked === 'categorical') {
     const isWhole = !column.many && !column.dated && column.numbers === 0;
-    const categories = sorted(column.texts.keys());
+    const categories = [...column.texts.keys()].sort();
     return judged(isWhole ? { kind: 'category', categories } : openCategories);
   }
   if (asked === 'numeric') {

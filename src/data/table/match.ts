@@ -5,23 +5,17 @@
 //   a file has   final, score, score               the same two, with a doubt: their order may have changed
 //                score, group, final               ERR_DATA: which of them it has is not known
 import { SystemError } from '../../base/errors.ts';
-import { located, quoted } from '../parse/codes.ts';
-import { distinctNames } from '../probe/column-names.ts';
+import { quoted, errorAt } from '../parse/codes.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
 import { findRewritten, folded } from './rewritten-names.ts';
 import { ownColumns, type ColumnPlace, type Schema } from './schema.ts';
 import { allColumns } from './targets.ts';
+import { distinctNames } from '../probe/csv.ts';
+import { groupsOf, someOf } from '../lists.ts';
 
 /** Fields of a file by a normal form of their names, `key`. */
-function fieldsBy(names: readonly string[], key: (name: string) => string) {
-  const fields = new Map<string, number[]>();
-  for (const [field, name] of names.entries()) {
-    const own = fields.get(key(name));
-    if (own === undefined) fields.set(key(name), [field]);
-    else own.push(field);
-  }
-  return fields;
-}
+const fieldsBy = (names: readonly string[], key: (name: string) => string) =>
+  groupsOf(names.keys(), (field) => key(names[field]!));
 
 type Known = {
   readonly name: string;
@@ -70,11 +64,8 @@ function pairEquals(equals: readonly Known[], own: readonly number[]) {
   return { fields: inOrder(equals), doubt };
 }
 
-function lackingError(probe: Probe, shape: CsvShape, rule: string): SystemError {
-  const { names } = shape;
-  const found = names.slice(0, 12).join(', ') + (names.length > 12 ? ', …' : '');
-  const line = Math.max(probe.dataLine - 1, 1);
-  return new SystemError('ERR_DATA', located(probe.path, line, 1, rule, quoted(found)));
+function lackingError({ path, dataLine }: Probe, { names }: CsvShape, rule: string): SystemError {
+  return errorAt(path, Math.max(dataLine - 1, 1), 1, rule, quoted(someOf(names, 12)));
 }
 
 /** Fields of the known columns, by their position in the training data. */
@@ -82,12 +73,7 @@ function findKnown(probe: Probe, shape: CsvShape, known: readonly Known[]) {
   const exact = new Map(shape.names.map((name, field) => [name, field]));
   const like = fieldsBy(shape.names, folded);
   const byHeading = fieldsBy(shape.headings, (heading) => heading);
-  const groups = new Map<string, Known[]>();
-  for (const column of known) {
-    const group = groups.get(column.heading);
-    if (group === undefined) groups.set(column.heading, [column]);
-    else group.push(column);
-  }
+  const groups = groupsOf(known, ({ heading }) => heading);
   const names = new Set(known.map(({ name }) => name));
   const fields = new Map<number, number>();
   const doubts: string[] = [];
@@ -156,14 +142,14 @@ function matchNames(probe: Probe, shape: CsvShape, schema: Schema) {
     .filter(({ role, at }) => role === 'needed' && (fields.get(at) ?? -1) < 0)
     .map(({ name, at }) => (name === '' ? `${at}, which has no name` : quoted(name)));
   if (lacking.length > 0) {
-    const some = lacking.slice(0, 5).join(', ') + (lacking.length > 5 ? ', …' : '');
+    const some = someOf(lacking);
     const columns = lacking.length === 1 ? 'column' : 'columns';
     throw lackingError(probe, shape, `the model needs ${columns} ${some}`);
   }
   const order = orderDoubt(probe, known, fields);
   const used = new Set(fields.values());
   const extra = shape.names.filter((name, field) => name !== '' && !used.has(field));
-  const some = extra.slice(0, 5).join(', ') + (extra.length > 5 ? ', …' : '');
+  const some = someOf(extra);
   const ignored = `${probe.path}: columns that the model does not know are ignored: ${some}`;
   return {
     fields: allColumns(schema).map(({ at }) => fields.get(at) ?? -1),
@@ -210,5 +196,5 @@ export function matchSchema(probe: Probe, schema: Schema): ReturnType<typeof mat
   const sizes = `${schema.fields} columns, or ${schema.fields - 1} without the label`;
   const rule = `the model was trained on ${sizes}`;
   const found = `${shape.fields} column${shape.fields === 1 ? '' : 's'}`;
-  throw new SystemError('ERR_DATA', located(probe.path, probe.dataLine, 1, rule, found));
+  throw errorAt(probe.path, probe.dataLine, 1, rule, found);
 }

@@ -1,10 +1,9 @@
 // Columns of numbers, however the cells are written: decimal commas, units, clocks' colons, marks of missing values.
-import { SystemError } from '../../base/errors.ts';
 import { amountIn, negativeIn, withoutSide } from '../cells/amounts.ts';
 import { numberOf } from '../cells/numbers.ts';
 import { readerOf } from '../cells/read.ts';
 import { western } from '../cells/western.ts';
-import { quoted } from '../parse/codes.ts';
+import { quoted, errorAt } from '../parse/codes.ts';
 import { BOTH_TIMES, dateForms, distinctNumbers, plainRange, type ColumnFacts } from './facts.ts';
 import type { Habits, Judged, Judgement } from './judge.ts';
 import { bitsIn, marksNote, marksOf, type Marks } from './marks.ts';
@@ -291,7 +290,7 @@ export function judgeNumber(
   if (asked && cells === 0) {
     const { path = '', line = 1, text = '' } = column.odd ?? {};
     const rule = `--numeric: ${nameOf(column)} must have numbers, it has none`;
-    throw new SystemError('ERR_DATA', `${path}:${line}:1: ${rule}; found ${quoted(text)}`);
+    throw errorAt(path, line, 1, rule, quoted(text));
   }
   const areNumbers = enough(cells, all) || areMostly(column, cells, all);
   const texts = [...column.texts.keys()];

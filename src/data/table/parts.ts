@@ -24,6 +24,7 @@ import {
   type NumberColumn,
   type Schema,
 } from './schema.ts';
+import { countUp } from '../lists.ts';
 
 const weekdays = ['Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday', 'Sunday'];
 export const months = [
@@ -124,10 +125,8 @@ export function judgeNumbers(column: ColumnFacts, decimal: ',' | '.'): Judged | 
   if (isIdName(heading) || NUMBERED.test(heading)) return undefined;
   if ([...texts.keys()].some((text) => CODE.test(text))) return undefined;
   const counts = new Map<number, number>();
-  for (const [text, cells] of texts) {
-    const { length } = numbersIn(western(text), decimal);
-    counts.set(length, (counts.get(length) ?? 0) + cells);
-  }
+  for (const [text, cells] of texts)
+    countUp(counts, numbersIn(western(text), decimal).length, cells);
   const [count = 0, cells = 0] = [...counts].sort((a, b) => b[1] - a[1])[0] ?? [];
   if (count < 2 || count > NUMBERS || !enough(cells, present(column))) return undefined;
   return { judgement: { kind: 'numbers', count, form: { decimal } }, doubts: [] };
@@ -157,7 +156,7 @@ export function judgeChoices({ texts, many, numbers, rows }: ColumnFacts): Judge
     for (const [text, cells] of texts) {
       const own = choicesIn(text, separator);
       if (own.length > 1) several += cells;
-      for (const choice of own) choices.set(choice, (choices.get(choice) ?? 0) + 1);
+      for (const choice of own) countUp(choices, choice);
     }
     if (several < SEVERAL * rows || ![...choices.keys()].every(isChoice)) continue;
     const areCombined =

@@ -1,6 +1,6 @@
 // From judged columns to a schema, and from a schema and a file to the plan that the kernel follows.
 import { SystemError } from '../../base/errors.ts';
-import { located, quoted } from '../parse/codes.ts';
+import { quoted, errorAt } from '../parse/codes.ts';
 import { amountOf } from '../cells/amounts.ts';
 import { readerOf, type Read } from '../cells/read.ts';
 import { trimmed, western } from '../cells/western.ts';
@@ -26,6 +26,7 @@ import {
 } from './schema.ts';
 import { truthValues } from '../../base/truths.ts';
 import type { SamplesOptions, TableOptions } from '../load/sample-options.ts';
+import { upTo } from '../lists.ts';
 
 /** Operations of assembly/parse/table.ts. */
 const operation = {
@@ -205,7 +206,7 @@ export function buildSchema(
       leftOutText(probe.path, leftOut, columns)[0]?.replace(`${probe.path}: `, '') ??
       `it has ${shape.fields} column${shape.fields === 1 ? '' : 's'}`;
     const found = `${why}; is the delimiter right?`;
-    throw new SystemError('ERR_DATA', located(probe.path, probe.dataLine, 1, rule, found));
+    throw errorAt(probe.path, probe.dataLine, 1, rule, found);
   }
   return {
     named: shape.hasHeader,
@@ -283,7 +284,7 @@ export function planCells(fields: number, placing: FilePlacing): Int32Array {
   const codedAt = (field: number) =>
     codes.length > 0 || noLabels?.has(field) === true ? flags.codes : 0;
   const cells = new Int32Array(records.count * PLAN_CELLS);
-  const lasts = Array.from({ length: fields }, (_, field) => field);
+  const lasts = upTo(fields);
   /** Sets a record for the cells of `field`. Each record of a field names the next one. */
   const set = (field: number, values: readonly number[], record = field) => {
     cells.set(values, record * PLAN_CELLS);
@@ -399,5 +400,5 @@ export function mismatch(probe: Probe, column: ColumnFacts, feature: FeatureColu
   };
   const rule = `${nameOf(column)} had ${kinds[feature.kind]} in the training data`;
   const { path, line, text } = column.odd ?? { path: probe.path, line: probe.dataLine, text: '' };
-  return new SystemError('ERR_DATA', located(path, line, 1, rule, quoted(text)));
+  return errorAt(path, line, 1, rule, quoted(text));
 }

@@ -1,9 +1,8 @@
 // Reads all cells of a table, for the facts of its columns.
-import { noWording, parseFiles, requireRows, type FilePlan } from '../load/files.ts';
+import { parseFiles, requireRows, type FilePlan } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
 import { chunksTogether } from '../parse/profile.ts';
 import type { Rules } from '../parse/rules.ts';
-import { fieldName } from '../probe/csv.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
 import { codesTask } from './codes.ts';
 import { gatherFacts, type ColumnFacts } from './facts.ts';
@@ -11,14 +10,8 @@ import { gatherFacts, type ColumnFacts } from './facts.ts';
 export type Probes = readonly [Probe, ...Probe[]];
 export const shapeOf = (probe: Probe) => probe.shape as CsvShape;
 
-export function plansOf(probes: Probes, rules: (shape: CsvShape) => Rules): FilePlan[] {
-  return probes.map((probe) => {
-    const shape = shapeOf(probe);
-    const nameOf = (field: number) => fieldName(shape, field);
-    const wording = { ...noWording, format: 'csv' as const, fields: shape.fields, nameOf };
-    return { probe, rules: rules(shape), wording };
-  });
-}
+export const plansOf = (probes: Probes, rules: (shape: CsvShape) => Rules): FilePlan[] =>
+  probes.map((probe) => ({ probe, rules: rules(shapeOf(probe)) }));
 
 type Look = {
   readonly asTexts: readonly number[];

@@ -5,9 +5,8 @@ import { numberWords, openLexicon } from '../corpus/lexicon.ts';
 import type { Labelling } from '../dataset.ts';
 import { parseFiles } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
-import { quoted } from '../parse/codes.ts';
+import { quoted, fieldName, errorAt } from '../parse/codes.ts';
 import { lacksLabel } from '../missing.ts';
-import { fieldName } from '../probe/csv.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
 import { distinctNumbers, type ColumnFacts } from './facts.ts';
 import { codesOf } from './codes.ts';
@@ -16,7 +15,6 @@ import {
   CATEGORIES,
   CATEGORIES_MAX,
   judgeColumn,
-  sorted,
   tooDistinct,
   type Habits,
   type Judgement,
@@ -191,7 +189,7 @@ function judgeCategories(
     const rule = `${nameOf(column)} has more than ${most} categories`;
     throw new SystemError('ERR_DATA', `${path}: ${rule}; --drop leaves it out`);
   }
-  return { kind: 'category', categories: sorted(column.texts.keys()) };
+  return { kind: 'category', categories: [...column.texts.keys()].sort() };
 }
 
 /** Reads a table and judges its columns. `mayHave`: true for a column to read again, in search of codes such as 999. */
@@ -464,7 +462,7 @@ function labelPlan(
   const rule = `${nameOf(column)} is to be predicted and must have numbers, ${lacks}`;
   const remedy = '--label names another column; classes need a model such as logistic or mlr';
   const value = text === undefined ? 'empty cells' : quoted(text);
-  throw new SystemError('ERR_DATA', `${path}:${line}:1: ${rule}; found ${value}; ${remedy}`);
+  throw errorAt(path, line, 1, rule, `${value}; ${remedy}`);
 }
 
 /** The columns of a later file, and the forms that read them. */

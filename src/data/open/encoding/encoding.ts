@@ -1,12 +1,11 @@
 // The encoding of a file: the one that a mark in its first bytes declares, else the named one, else the one detected
 // from all of its text.
-import { SystemError } from '../../../base/errors.ts';
-import { located } from '../../parse/codes.ts';
 import { readPieces } from '../../parse/stream.ts';
 import type { Note, OpenTask } from '../task.ts';
 import { createSample } from './evidence.ts';
 import { judge, type Judgement } from './judge.ts';
 import { decoderOf, type Decoder } from './pages.ts';
+import { errorAt } from '../../parse/codes.ts';
 
 export type Encoded = {
   readonly name: string;
@@ -84,7 +83,7 @@ async function findOut(path: string, source: Parameters<typeof readPieces>[0]): 
     const rule =
       'the text is not UTF-8 and could be in several encodings: name one with --encoding';
     const readings = `${mine} in ${found.encoding}, ${others} in ${found.other.encoding}`;
-    throw new SystemError('ERR_DATA', located(path, line, column, rule, readings));
+    throw errorAt(path, line, column, rule, readings);
   }
   const text = `${path}: read as ${found.encoding} (${mine}); --encoding names another`;
   const notes = [{ text, doubt: true }];

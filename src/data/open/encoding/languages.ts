@@ -1,5 +1,6 @@
 // Frequencies of letter pairs in a language, learnt from the names that Node's own ICU has for countries, languages
 // and currencies: about a thousand words of each, in a millisecond.
+import { countUp } from '../../lists.ts';
 
 /** Probability of a letter behind another one, as a logarithm; a blank stands before and behind a word. */
 export type Language = (before: string, letter: string) => number;
@@ -33,10 +34,6 @@ function namesIn(language: string): string[] {
   });
 }
 
-function count(counts: Map<string, number>, key: string): void {
-  counts.set(key, (counts.get(key) ?? 0) + 1);
-}
-
 function learn(name: string): Language {
   const pairs = new Map<string, number>();
   const firsts = new Map<string, number>();
@@ -45,9 +42,9 @@ function learn(name: string): Language {
   const text = ` ${namesIn(name).join(' ').toLowerCase()} `.replace(/[^\p{L}\p{M}]+/gu, ' ');
   for (let i = 1; i < text.length; i++) {
     const [before = '', letter = ''] = [text[i - 1], text[i]];
-    count(pairs, before + letter);
-    count(firsts, before);
-    count(letters, letter);
+    countUp(pairs, before + letter);
+    countUp(firsts, before);
+    countUp(letters, letter);
     total += 1;
   }
   return (before, letter) => {

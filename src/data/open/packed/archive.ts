@@ -7,6 +7,7 @@ import type { Opened, OpenTask } from '../task.ts';
 import { assertBounded } from './bound.ts';
 import { damageOf } from './damage.ts';
 import { readEntry, readZip, type Entry, type Zip } from './zip.ts';
+import { someOf } from '../../lists.ts';
 
 /** Documents that are archives, by an entry that all of them have. */
 const documents: readonly (readonly [entry: string, what: string, next: string])[] = [
@@ -21,8 +22,6 @@ const documents: readonly (readonly [entry: string, what: string, next: string])
 const isFile = ({ name }: Entry) =>
   !name.endsWith('/') && !/(^|\/)(__MACOSX\/|\._|\.DS_Store$)/.test(name);
 
-const SHOWN = 5;
-
 /** The unpacked bytes are compared with the size of the file, not with packed sizes: entries may share their bytes. */
 function assertUnpacks(path: string, { size, entries }: Zip): void {
   const bytes = entries.reduce((sum, entry) => sum + entry.bytes, 0);
@@ -34,8 +33,7 @@ async function takeOut(task: OpenTask, zip: Zip, files: readonly Entry[]): Promi
   const [entry, ...others] = files;
   if (entry === undefined) throw new SystemError('ERR_DATA', `${path}: the zip file has no files`);
   if (others.length > 0) {
-    const names = files.slice(0, SHOWN).map(({ name }) => name);
-    const list = `${names.join(', ')}${files.length > SHOWN ? ', …' : ''}`;
+    const list = someOf(files.map(({ name }) => name));
     const next = 'unpack it, or hand one on: unzip -p FILE NAME | perpetuum … -';
     throw refuse(path, { what: `a zip of ${files.length} files (${list})`, next });
   }

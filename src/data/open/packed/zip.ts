@@ -1,6 +1,5 @@
 // The directory of a zip file, and the bytes of its entries.
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { createReadStream } from 'node:fs';
+import { closeSync, fstatSync, openSync, readSync, createReadStream } from 'node:fs';
 import { pipeline } from 'node:stream';
 import { crc32, createInflateRaw } from 'node:zlib';
 import { limits } from '../../../base/limits.ts';

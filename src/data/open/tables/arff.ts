@@ -7,9 +7,8 @@
 //   @data
 //   3.5, yes
 //   {0 4}                        wind speed is 4, play its first value
-import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
-import { located, quoted } from '../../parse/codes.ts';
+import { quoted, errorAt } from '../../parse/codes.ts';
 import { withOutput } from '../output.ts';
 import { refuse } from '../refused.ts';
 import type { Opened, OpenTask } from '../task.ts';
@@ -102,7 +101,7 @@ export async function openArff(task: OpenTask): Promise<Opened> {
   let number = 0;
   let isData = false;
   const refuseLine = (rule: string, line: string) =>
-    new SystemError('ERR_DATA', located(task.path, number, 1, rule, quoted(line)));
+    errorAt(task.path, number, 1, rule, quoted(line));
   await withOutput(task, async (output) => {
     for await (const line of linesOf(task)) {
       number += 1;

@@ -25,6 +25,7 @@ import type { Cell } from './cells.ts';
 import { unpack, unpivot } from './ratings.ts';
 import { writeRow } from './rows.ts';
 import { takeLines } from './text-lines.ts';
+import { upTo } from '../../lists.ts';
 
 /** Most characters of a table whose rows and columns are exchanged: all of it lies in memory. */
 const TURNED_MAX = 2 ** 28;
@@ -47,9 +48,7 @@ export type Layer = {
 };
 
 function spread({ column, count, parts, columns, names }: Lists): Layer {
-  const others = Array.from({ length: columns }, (_, i) => i).filter(
-    (i) => i !== column && i !== parts,
-  );
+  const others = upTo(columns).filter((i) => i !== column && i !== parts);
   const name = names[column] ?? String(column);
   const numbered = Array.from({ length: count }, (_, i) => `${name}.${i}`);
   const left = `"${names[parts] ?? parts}" says the part of the data set and is left out`;

@@ -1,6 +1,7 @@
 // Arrays of NumPy: a line of Python that describes them, then their cells.
 import { refuse } from '../refused.ts';
 import { timeText, type Cell } from './cells.ts';
+import { upTo } from '../../lists.ts';
 
 /** Bytes of a file, or of an entry of an archive. */
 export type Bytes = { readonly length: number; read(at: number, length: number): Buffer };
@@ -155,7 +156,7 @@ function fieldsOf(type: Type, name = ''): (Field | undefined)[] {
 /** Places of the cells of the first row, in elements, and the distance to the next row. */
 function layoutOf([rows = 0, ...rest]: readonly number[], byColumn: boolean) {
   const width = rest.reduce((product, size) => product * size, 1);
-  if (!byColumn) return { step: width, places: Array.from({ length: width }, (_, i) => i) };
+  if (!byColumn) return { step: width, places: upTo(width) };
   const places = Array.from({ length: width }, (_, cell) => {
     let [left, place] = [cell, 0];
     let strides = rows * width;

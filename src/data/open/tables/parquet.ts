@@ -50,7 +50,7 @@ type Table = {
 };
 
 /** The columns of each group of rows. */
-async function* groupsOf({ file, metadata, names }: Table): AsyncGenerator<readonly Column[]> {
+async function* rowGroups({ file, metadata, names }: Table): AsyncGenerator<readonly Column[]> {
   let rowStart = 0;
   for (const { num_rows } of metadata.row_groups) {
     const rowEnd = rowStart + Number(num_rows);
@@ -103,7 +103,7 @@ async function write(task: OpenTask, table: Table, nested: boolean): Promise<voi
   const { names, readers } = table;
   const seen = createColumns(task.path);
   if (nested) {
-    for await (const group of groupsOf(table)) {
+    for await (const group of rowGroups(table)) {
       for (const row of rowsOf(group, readers)) seen.see(row);
     }
   } else {
@@ -115,7 +115,7 @@ async function write(task: OpenTask, table: Table, nested: boolean): Promise<voi
       output,
       columns.names.map((name) => (isIndex(name) ? '' : name)),
     );
-    for await (const group of groupsOf(table)) {
+    for await (const group of rowGroups(table)) {
       for (const row of rowsOf(group, readers)) writeRow(output, columns.row(row));
     }
   });

@@ -4,7 +4,7 @@
 //     baskets    17,"pot, seeds"             lines or cells with the items of a purchase
 import { SystemError } from '../../../base/errors.ts';
 import { choicesIn } from '../../cells/pieces.ts';
-import { located, quoted } from '../../parse/codes.ts';
+import { quoted, errorAt } from '../../parse/codes.ts';
 import { isTotalName } from '../../probe/below.ts';
 import { kindOf } from '../../probe/cells.ts';
 import type { Baskets, Pivot } from '../task.ts';
@@ -47,7 +47,7 @@ export function unpivot(
         }
         wrong += 1;
         const rule = `column ${item}: a rating must be a decimal number`;
-        first ||= located(path, line, 1, rule, quoted(cell));
+        first ||= errorAt(path, line, 1, rule, quoted(cell)).message;
       }
     },
     end() {

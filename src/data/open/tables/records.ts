@@ -3,7 +3,7 @@
 // use it, too.
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
-import { located, quoted } from '../../parse/codes.ts';
+import { quoted, errorAt } from '../../parse/codes.ts';
 import { refuse } from '../refused.ts';
 import type { Note } from '../task.ts';
 import type { Cell } from './cells.ts';
@@ -25,7 +25,7 @@ type Found = { readonly text: string; readonly line: number };
 
 function refuseRecord(path: string, { text, line }: Found): SystemError {
   const rule = 'a record must be a JSON object, or a list of cells';
-  return new SystemError('ERR_DATA', located(path, line, 1, rule, quoted(text.trim())));
+  return errorAt(path, line, 1, rule, quoted(text.trim()));
 }
 
 /** `text`: the record up to the value that is too deep. */
@@ -34,7 +34,7 @@ function refuseDepth(path: string, { text, line }: Found): SystemError {
   const rule = `values of a record may stand ${limits.nestingMax} levels deep; bring them to its top`;
   const found = `a value at level ${limits.nestingMax + 1}`;
   const column = new TextEncoder().encode(last).length + 1;
-  return new SystemError('ERR_DATA', located(path, line + above.length, column, rule, found));
+  return errorAt(path, line + above.length, column, rule, found);
 }
 
 /** The place behind the quote that closes the string whose text begins at `at`; −1 if no quote closes it. */
