@@ -1,41 +1,70 @@
 // Bytes that tasks read: a file, or text that a program has in memory and all threads share.
-import { closeSync, openSync, readSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+
+/** The path of a file, or its contents. */
+export type ByteSource = string | SharedArrayBuffer;
 
 export type Bytes = {
-  /** Copies up to `length` bytes from byte `from` on to `at` of `into`. Returns how many there were. */
-  read(into: Uint8Array, at: number, length: number, from: number): number;
+  readonly size: number;
+  /** Fills `into` from byte `at` on. Returns the number of bytes, which is smaller at the end of the file. */
+  copy(into: Uint8Array, at: number): number;
+  /** A copy of `length` bytes from `at` on, or of fewer at the end of the file. */
+  read(at: number, length: number): Buffer;
   close(): void;
 };
 
-function openFile(path: string): Bytes {
-  const file = openSync(path, 'r');
-  return {
-    read: (into, at, length, from) => readSync(file, into, at, length, from),
-    close: () => closeSync(file),
+export function openBytes(source: ByteSource): Bytes {
+  const text = new Uint8Array(typeof source === 'string' ? new ArrayBuffer(0) : source);
+  const file = typeof source === 'string' ? openSync(source, 'r') : undefined;
+  const size = file === undefined ? text.length : fstatSync(file).size;
+  const copy = (into: Uint8Array, at: number): number => {
+    if (file === undefined) {
+      const piece = text.subarray(at, at + into.length);
+      into.set(piece);
+      return piece.length;
+    }
+    let done = 0;
+    for (let got = -1; got !== 0 && done < into.length; done += got) {
+      got = readSync(file, into, done, into.length - done, at + done);
+    }
+    return done;
   };
+  const read = (at: number, length: number) => {
+    const bytes = Buffer.alloc(Math.max(0, Math.min(length, size - at)));
+    return bytes.subarray(0, copy(bytes, at));
+  };
+  return { size, copy, read, close: () => file !== undefined && closeSync(file) };
 }
 
-/** `place`: the path of a file, or the text itself. */
-export function openBytes(place: string | SharedArrayBuffer): Bytes {
-  if (typeof place === 'string') return openFile(place);
-  const text = new Uint8Array(place);
-  return {
-    read(into, at, length, from) {
-      const piece = text.subarray(from, from + length);
-      into.set(piece, at);
-      return piece.length;
-    },
-    close: () => undefined,
-  };
+export function withBytes<R>(source: ByteSource, use: (bytes: Bytes) => R): R {
+  const bytes = openBytes(source);
+  try {
+    return use(bytes);
+  } finally {
+    bytes.close();
+  }
 }
 
 /** The first bytes of a file, or fewer if it ends before. */
-export function headOf(path: string, length: number): Buffer {
-  const file = openSync(path, 'r');
-  try {
-    const head = Buffer.alloc(length);
-    return head.subarray(0, readSync(file, head));
-  } finally {
-    closeSync(file);
+export const headOf = (source: ByteSource, length: number): Buffer =>
+  withBytes(source, ({ read }) => read(0, length));
+
+/** @throws RangeError if the file ends before `length` bytes are read */
+export function readWhole({ read }: Pick<Bytes, 'read'>, at: number, length: number): Buffer {
+  const bytes = read(at, length);
+  if (bytes.length < length) throw new RangeError('it is cut off');
+  return bytes;
+}
+
+export const PIECE_BYTES = 256 * 1024;
+
+/** The bytes [first, last) in pieces. */
+export function* piecesIn(
+  bytes: Bytes,
+  first = 0,
+  last = bytes.size,
+): Generator<Buffer, undefined> {
+  for (let at = first; at < last; at += PIECE_BYTES) {
+    yield readWhole(bytes, at, Math.min(PIECE_BYTES, last - at));
   }
 }

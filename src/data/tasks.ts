@@ -18,6 +18,7 @@ import type { ImageShape, RatingNames, SampleBlock } from './dataset.ts';
 import type { Violation } from './parse/codes.ts';
 import type { SpillFile } from './spill/places.ts';
 import type { Step } from './steps.ts';
+import type { ByteSource } from './bytes.ts';
 
 export type { Step } from './steps.ts';
 
@@ -148,14 +149,11 @@ export type ImagesTask = {
 /** `x`: place of the rows; 0 if the file ends before them. */
 export type ImagesResult = { readonly kind: 'images'; readonly x: number };
 
-/** The path of a file, or its contents. */
-export type ImageSource = string | SharedArrayBuffer;
-
 /** Looks at files that may be images. */
 export type MeasureTask = {
   readonly kind: 'measure';
   readonly control: SharedArrayBuffer;
-  readonly sources: readonly ImageSource[];
+  readonly sources: readonly ByteSource[];
   /** The depth of the brightest pixel, not of the format. */
   readonly pixels?: true;
 };
@@ -164,7 +162,7 @@ export type MeasureTask = {
 export type DecodeTask = {
   readonly kind: 'decode';
   readonly control: SharedArrayBuffer;
-  readonly sources: readonly ImageSource[];
+  readonly sources: readonly ByteSource[];
   readonly image: ImageShape;
   readonly stride: number;
   readonly x: number;

@@ -87,21 +87,11 @@ function sizeOfPng(read: Reader): ImageShape | undefined {
   };
 }
 
-/** True if Exif records a camera held on its side: tag 0x0112 is 5 to 8. */
+/** True if Exif, a directory as in TIFF, records a camera held on its side: the orientation is 5 to 8. */
 function liesOnItsSide(segment: Buffer): boolean {
   if (segment.toString('latin1', 0, 6) !== 'Exif\0\0') return false;
-  const tiff = segment.subarray(6);
-  const little = tiff[0] === 0x49;
-  const u16 = (at: number) => (little ? tiff.readUInt16LE(at) : tiff.readUInt16BE(at));
-  const u32 = (at: number) => (little ? tiff.readUInt32LE(at) : tiff.readUInt32BE(at));
-  try {
-    const first = u32(4);
-    const tags = Array.from({ length: u16(first) }, (_, i) => first + 2 + 12 * i);
-    const found = tags.find((at) => u16(at) === 0x0112);
-    return found !== undefined && u16(found + 8) >= 5;
-  } catch {
-    return false; // cut off
-  }
+  const tags = tagsOf((at, length) => segment.subarray(6 + at, 6 + at + length));
+  return (tags?.(274)[0] ?? 1) >= 5;
 }
 
 /** Markers C0 to CF begin a frame, except the markers of tables. */

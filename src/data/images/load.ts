@@ -6,7 +6,7 @@ import { extname, join } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { printable } from '../../base/printable.ts';
-import { headOf } from '../bytes.ts';
+import { headOf, type ByteSource } from '../bytes.ts';
 import { denseBlock, plainSamples, type ImageShape, type SampleBlock } from '../dataset.ts';
 import { isNumber } from '../probe/cells.ts';
 import { classesOfNames } from '../load/classes.ts';
@@ -16,7 +16,7 @@ import { rowsHere } from '../load/shares.ts';
 import { requireStorage } from '../load/text-samples.ts';
 import { classFolder, partsOf, refuseParts } from '../open/parts.ts';
 import { isFolder, namedFiles, type NamedFile } from '../open/paths.ts';
-import type { DecodeTask, ImageSource, MeasureTask } from '../tasks.ts';
+import type { DecodeTask, MeasureTask } from '../tasks.ts';
 import { converted, imageFormats, MAGIC_BYTES, otherFormat } from './header.ts';
 import type { ListedImage } from './table.ts';
 import { chooseShape, describeShapes } from './shape.ts';
@@ -40,7 +40,7 @@ const DECODED_BYTES = 1 << 21;
 const LOOKED_AT = 32;
 
 /** Source of a file. A file that the user named may have come through a pipe, or be in memory. */
-function sourceOf({ files, given }: Session, { path, folder }: NamedFile): ImageSource {
+function sourceOf({ files, given }: Session, { path, folder }: NamedFile): ByteSource {
   return folder === undefined ? (given.get(path) ?? files.placeOf(path)) : path;
 }
 

@@ -1,18 +1,12 @@
 // Images on a loader thread: their sizes, and their pixels, scaled to one size.
-import { closeSync, openSync, readFileSync, readSync } from 'node:fs';
 import { limits } from '../../base/limits.ts';
 import type { ImageShape } from '../dataset.ts';
 import { addProgress, isCancelled } from '../parse/stream.ts';
 import type { LoaderThread } from '../parse/thread.ts';
-import type {
-  DecodeResult,
-  DecodeTask,
-  ImageSource,
-  MeasureResult,
-  MeasureTask,
-} from '../tasks.ts';
+import type { DecodeResult, DecodeTask, MeasureResult, MeasureTask } from '../tasks.ts';
 import type { Pixels } from './decode.ts';
-import { shapeOfImage, type Reader } from './header.ts';
+import { shapeOfImage } from './header.ts';
+import { headOf, withBytes, type ByteSource, type Bytes } from '../bytes.ts';
 
 /** Most files have their size in their first kilobytes. */
 const HEAD_BYTES = 4096;
@@ -21,24 +15,13 @@ const HEAD_BYTES = 4096;
 const seenMin = 0.05;
 
 /** All bytes of a file, in memory that no other thread may change, as decoders need it. */
-const bytesOf = (source: ImageSource): Buffer =>
-  typeof source === 'string' ? readFileSync(source) : Buffer.from(new Uint8Array(source));
+const bytesOf = (source: ByteSource): Buffer => headOf(source, Infinity);
 
-function shapeAt(source: ImageSource): ImageShape | undefined {
-  if (typeof source !== 'string') return shapeIn(bytesOf(source));
-  const file = openSync(source, 'r');
-  const from: Reader = (at, length) => {
-    const bytes = Buffer.alloc(length);
-    return bytes.subarray(0, readSync(file, bytes, 0, length, at));
-  };
-  try {
-    const head = from(0, HEAD_BYTES);
-    return shapeOfImage((at, length) =>
-      at + length <= head.length ? head.subarray(at, at + length) : from(at, length),
-    );
-  } finally {
-    closeSync(file);
-  }
+function shapeOf({ read }: Bytes): ImageShape | undefined {
+  const head = read(0, HEAD_BYTES);
+  return shapeOfImage((at, length) =>
+    at + length <= head.length ? head.subarray(at, at + length) : read(at, length),
+  );
 }
 
 const shapeIn = (bytes: Buffer) => shapeOfImage((at, length) => bytes.subarray(at, at + length));
@@ -55,7 +38,7 @@ function bitsOf({ data }: Pixels): number {
 }
 
 /** Bits of the brightest pixel of a file; 0 if the file is damaged. */
-async function brightness(source: ImageSource, shape: ImageShape): Promise<number> {
+async function brightness(source: ByteSource, shape: ImageShape): Promise<number> {
   if (tooLarge(shape) !== undefined) return 0;
   const { decodeImage } = await import('./decode.ts');
   const pixels = await decodeImage(bytesOf(source), true);
@@ -67,7 +50,7 @@ export async function measureImages(task: MeasureTask): Promise<MeasureResult> {
   const shapes: (ImageShape | null)[] = [];
   for (const source of sources) {
     if (isCancelled(control)) break;
-    const shape = shapeAt(source);
+    const shape = withBytes(source, shapeOf);
     if (shape === undefined) shapes.push(null);
     else shapes.push(pixels ? { ...shape, depth: await brightness(source, shape) } : shape);
   }

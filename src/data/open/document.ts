@@ -6,9 +6,8 @@ import { SystemError } from '../../base/errors.ts';
 import { isGzip } from '../../base/packings.ts';
 import { quoted, errorAt } from '../parse/codes.ts';
 import { isBinary } from '../probe/unknown.ts';
-import { damageOf } from './packed/damage.ts';
 import { wrappingOf } from './recognise.ts';
-import { refuse } from './refused.ts';
+import { damageOf, refuse } from './refused.ts';
 import { unreadableText } from './unreadable.ts';
 
 /** The bytes of the file at `place`, inflated if it is compressed; messages call it `path`. @throws ERR_DATA */

@@ -2,38 +2,37 @@
 import { assert } from '../../base/assert.ts';
 import { isCompressed } from '../../base/packings.ts';
 import type { Opened, OpenResult, OpenTask } from './task.ts';
+import { openBytes, type Bytes } from '../bytes.ts';
+import { damageOf } from './refused.ts';
 
-const notUtf8 = 'ERR_ENCODING_INVALID_ENCODED_DATA';
-
-/** Opens a table of text. Text that is not UTF-8 throughout is written again as it is, and looked at anew. */
-async function openText(
-  task: OpenTask,
-  open: (task: OpenTask) => Promise<Opened>,
-): Promise<Opened> {
+/** Opens a file of a binary format. Errors of its decoder mean that the file is damaged. */
+async function openBinary(task: OpenTask, open: (task: OpenTask, file: Bytes) => Promise<Opened>) {
+  const file = openBytes(task.place);
   try {
-    return await open(task);
+    return await open(task, file);
   } catch (error) {
-    if (!(error instanceof Error && 'code' in error && error.code === notUtf8)) throw error;
-    return (await import('./rewrite.ts')).rewriteText({ ...task, wrapping: 'text' });
+    throw damageOf(task.path, error);
+  } finally {
+    file.close();
   }
 }
 
 async function opened(task: OpenTask): Promise<Opened> {
   const { wrapping } = task;
   if (wrapping === 'gzip' || isCompressed(wrapping)) {
-    return (await import('./packed/unpack.ts')).unpack(task, wrapping);
+    return openBinary(task, (await import('./packed/unpack.ts')).unpack);
   }
   switch (wrapping) {
     case 'zip':
-      return (await import('./packed/archive.ts')).openArchive(task);
+      return openBinary(task, (await import('./packed/archive.ts')).openArchive);
     case 'parquet':
-      return (await import('./tables/parquet.ts')).openParquet(task);
-    case 'json':
-      return openText(task, (await import('./tables/json.ts')).openJson);
-    case 'arff':
-      return openText(task, (await import('./tables/arff.ts')).openArff);
+      return openBinary(task, (await import('./tables/parquet.ts')).openParquet);
     case 'npy':
-      return (await import('./tables/arrays.ts')).openArray(task);
+      return openBinary(task, (await import('./tables/arrays.ts')).openArray);
+    case 'json':
+      return (await import('./tables/json.ts')).openJson(task);
+    case 'arff':
+      return (await import('./tables/arff.ts')).openArff(task);
     case 'layout': {
       const { layout } = task;
       assert(layout !== undefined, 'the probe says how the table is read');

@@ -5,6 +5,8 @@ import { SystemError } from '../../base/errors.ts';
 import { bytesText } from '../../base/format.ts';
 import { isCancelled } from '../parse/stream.ts';
 import { temporaryFailure } from '../written/failure.ts';
+import { lineText, type Cell } from './tables/cells.ts';
+import type { OpenTask } from './task.ts';
 
 const PIECE_BYTES = 1024 * 1024;
 /** Share of the free space that one file may take. */
@@ -14,29 +16,25 @@ export type Output = {
   write(bytes: Uint8Array): void;
   /** Text is gathered into larger pieces. */
   text(text: string): void;
-  /** Writes the rest. */
-  end(): void;
-  close(): void;
+  /** Writes a line of comma-separated values. */
+  row(cells: readonly Cell[]): void;
 };
 
-function roomAt(place: string): number {
-  const { bavail, bsize } = statfsSync(place);
-  return Math.floor(bavail * bsize * SHARE);
-}
-
-type Task = { readonly path: string; readonly to: string; readonly control: SharedArrayBuffer };
-
-/** @throws ERR_LIMIT when `path` needs more than `room` bytes, ERR_ABORTED at once when cancelled. */
-function openOutput({ path, to, control }: Task): Output {
-  const room = roomAt(to);
+/**
+ * Runs `body` with the file that the task writes. @throws ERR_LIMIT when the text needs more room than is free,
+ * ERR_ABORTED at once when cancelled
+ */
+export async function withOutput<R>(
+  { path, to, control }: Pick<OpenTask, 'path' | 'to' | 'control'>,
+  body: (output: Output) => R | Promise<R>,
+): Promise<R> {
+  const { bavail, bsize } = statfsSync(to);
+  const room = Math.floor(bavail * bsize * SHARE);
   const file = openSync(to, 'w');
   let bytes = 0;
   let waiting = '';
-  const goOn = () => {
-    if (isCancelled(control)) throw new SystemError('ERR_ABORTED', 'loading was aborted');
-  };
   const write = (piece: Uint8Array) => {
-    goOn();
+    if (isCancelled(control)) throw new SystemError('ERR_ABORTED', 'loading was aborted');
     bytes += piece.length;
     if (bytes > room) {
       const rule = `${path}: its text needs more than the ${bytesText(room)} that are free`;
@@ -49,35 +47,18 @@ function openOutput({ path, to, control }: Task): Output {
       throw temporaryFailure(dirname(to), cause);
     }
   };
-  const flush = () => {
-    if (waiting !== '') write(Buffer.from(waiting));
+  const text = (more: string) => {
+    waiting += more;
+    if (waiting.length < PIECE_BYTES) return;
+    write(Buffer.from(waiting));
     waiting = '';
   };
-  return {
-    write,
-    text(text) {
-      waiting += text;
-      if (waiting.length >= PIECE_BYTES) flush();
-    },
-    end() {
-      // The text is incomplete when the reader was told to stop.
-      goOn();
-      flush();
-    },
-    close: () => closeSync(file),
-  };
-}
-
-/** Runs `body` with the file that the task writes. */
-export async function withOutput(
-  task: Task,
-  body: (output: Output) => Promise<void>,
-): Promise<void> {
-  const output = openOutput(task);
   try {
-    await body(output);
-    output.end();
+    const result = await body({ write, text, row: (cells) => text(`${lineText(cells)}\n`) });
+    // Also with nothing left to write: the text is incomplete when the reader was told to stop.
+    write(Buffer.from(waiting));
+    return result;
   } finally {
-    output.close();
+    closeSync(file);
   }
 }

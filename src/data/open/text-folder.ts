@@ -11,7 +11,6 @@ import { withOutput } from './output.ts';
 import { classFolder, partsOf, refuseParts, textColumn } from './parts.ts';
 import { namedFiles, type NamedFile } from './paths.ts';
 import type { Cell } from './tables/cells.ts';
-import { writeRow } from './tables/rows.ts';
 import { errorAt } from '../parse/codes.ts';
 
 /** Files that are not texts, but data or a program. */
@@ -86,13 +85,13 @@ export async function writeTexts(
   const read = async ({ path }: TextFile) =>
     documentAt(path, await places.fetched(path), opening.encoding);
   await withOutput(task, async (output) => {
-    writeRow(output, [textColumn, ...names]);
+    output.row([textColumn, ...names]);
     for (let at = 0; at < files.length; at += TOGETHER) {
       const some = files.slice(at, at + TOGETHER);
       for (const [i, { text, isGuessed }] of (await Promise.all(some.map(read))).entries()) {
         const { path, cells } = some[i]!;
         checkLength(path, text);
-        writeRow(output, [text.replace(/\s+/g, ' ').trim(), ...cells]);
+        output.row([text.replace(/\s+/g, ' ').trim(), ...cells]);
         if (isGuessed) guessed += 1;
       }
     }

@@ -2,7 +2,6 @@
 import { assert } from '../../base/assert.ts';
 import { SystemError, toFault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { openBytes } from '../bytes.ts';
 import type {
   ImagesResult,
   ImagesTask,
@@ -31,6 +30,7 @@ import { steps } from './steps.ts';
 import { addProgress, isCancelled } from './stream.ts';
 import type { LoaderThread } from './thread.ts';
 import { readChunk } from './window.ts';
+import { withBytes } from '../bytes.ts';
 
 function parse(thread: LoaderThread, task: ParseTask): ParseResult {
   const { source, chunk } = task;
@@ -51,16 +51,13 @@ function parse(thread: LoaderThread, task: ParseTask): ParseResult {
       done.violation = { ...stopped(done), code: code.longLine, found };
     }
   };
-  const file = openBytes(source.text ?? source.path);
   const { parts = 1 } = source;
   const part = { ...source, chunkBytes: source.chunkBytes / parts };
-  try {
+  withBytes(source.text ?? source.path, (file) => {
     for (let i = chunk * parts; i < (chunk + 1) * parts && done.violation === undefined; i++) {
       readChunk(thread, file, part, i, take);
     }
-  } finally {
-    file.close();
-  }
+  });
   addProgress(source.control, source.chunkBytes);
   if (done.profile !== undefined) done.pieces.push(profilePiece(done.profile, done.rows));
   return resultOf(done);
@@ -71,13 +68,9 @@ function images(thread: LoaderThread, task: ImagesTask): ImagesResult {
   const { source, floats, rowBytes, stride, firstRow, rows } = task;
   const { arena, kernels, bytes, scratch, text } = thread;
   const [at, length] = [text - scratch, rows * rowBytes];
-  const file = openBytes(source.path);
-  try {
-    const got = file.read(bytes, at, length, source.dataAt + firstRow * rowBytes);
-    if (got < length) return { kind: 'images', x: 0 };
-  } finally {
-    file.close();
-  }
+  const from = source.dataAt + firstRow * rowBytes;
+  const got = withBytes(source.path, ({ copy }) => copy(bytes.subarray(at, at + length), from));
+  if (got < length) return { kind: 'images', x: 0 };
   // Numbers of idx files begin with their highest byte.
   if (floats) bytes.subarray(at, at + length).swap32();
   const x = arena.allocate(rows * stride);

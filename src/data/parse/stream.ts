@@ -1,8 +1,7 @@
 // Reads the bytes of a file in pieces, and shares the state of a load with its threads.
 import { createReadStream } from 'node:fs';
 import { controlCell, PROGRESS_CELL, type Source } from '../tasks.ts';
-
-const READ_BYTES = 256 * 1024;
+import { PIECE_BYTES } from '../bytes.ts';
 
 export function isCancelled(control: SharedArrayBuffer): boolean {
   return Atomics.load(new Int32Array(control), controlCell.cancel) !== 0;
@@ -16,7 +15,7 @@ export function addProgress(control: SharedArrayBuffer, bytes: number): void {
 export async function* readPieces(
   source: Pick<Source, 'path' | 'control'>,
 ): AsyncGenerator<Uint8Array> {
-  const file = createReadStream(source.path, { highWaterMark: READ_BYTES });
+  const file = createReadStream(source.path, { highWaterMark: PIECE_BYTES });
   const closed = new Promise<void>((resolve) => file.once('close', () => resolve()));
   try {
     for await (const piece of file as AsyncIterable<Buffer>) {

@@ -10,7 +10,6 @@ import type { LoaderThread } from './thread.ts';
 import type { Source } from '../tasks.ts';
 
 const LINE_FEED = 10;
-const READ_BYTES = 256 * 1024;
 
 /**
  * Takes the whole lines [begin, end), addresses in the shared memory. `tooLong` means that the line
@@ -18,15 +17,8 @@ const READ_BYTES = 256 * 1024;
  */
 type TakeLines = (begin: number, end: number, tooLong: boolean) => void;
 
-function read(file: Bytes, bytes: Buffer, at: number, wanted: number, position: number): number {
-  let got = 0;
-  while (got < wanted) {
-    const more = file.read(bytes, at + got, wanted - got, position + got);
-    if (more === 0) break;
-    got += more;
-  }
-  return got;
-}
+/** The end of a chunk's last line is searched in pieces of this size. */
+const REST_BYTES = 32 * 1024;
 
 /** Start of the line that the byte before `end` is in. */
 function lastLine(bytes: Buffer, begin: number, end: number): number {
@@ -48,7 +40,7 @@ export function readChunk(
   if (until <= Math.max(source.dataAt, chunk * source.chunkBytes)) return;
   const atStart = chunk * source.chunkBytes <= source.dataAt;
   const from = atStart ? source.dataAt : chunk * source.chunkBytes - 1;
-  let end = base + read(file, bytes, base, until - from, from);
+  let end = base + file.copy(bytes.subarray(base, base + until - from), from);
   let begin = base;
   if (!atStart) {
     const feed = bytes.subarray(0, end).indexOf(LINE_FEED, base);
@@ -59,7 +51,7 @@ export function readChunk(
   const last = lastLine(bytes, begin, end);
   // The rest of the last line lies in the chunks behind.
   while (bytes[end - 1] !== LINE_FEED && end - last <= limits.lineBytesMax) {
-    const got = read(file, bytes, end, READ_BYTES / 8, from + (end - base));
+    const got = file.copy(bytes.subarray(end, end + REST_BYTES), from + (end - base));
     const feed = bytes.subarray(0, end + got).indexOf(LINE_FEED, end);
     if (got === 0) bytes[end++] = LINE_FEED;
     else end = feed < 0 ? end + got : feed + 1;

@@ -1,9 +1,8 @@
 // Examines the beginning of a file: compression, format, and start of the data. The content decides, not the name.
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { unreachable } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { openBytes } from '../bytes.ts';
 import type { ProbeTask, ResultOf } from '../tasks.ts';
 import type { Format, Probe } from './shapes.ts';
 import { quoted, errorAt } from '../parse/codes.ts';
@@ -18,6 +17,7 @@ import { refuseForeign, refuseUnknown, tableEvidence } from './unknown.ts';
 import { imageFormats, isImage, MAGIC_BYTES } from '../images/header.ts';
 import { hasOddQuotes, wrappingOf } from '../open/recognise.ts';
 import type { Wrapped } from '../open/task.ts';
+import { headOf, withBytes } from '../bytes.ts';
 
 /** Heads are tried shortest first; the last one holds the longest line there may be. */
 const HEAD_BYTES = [64 * 1024, 1024 * 1024, limits.lineBytesMax + 64 * 1024];
@@ -25,59 +25,28 @@ const HEAD_BYTES = [64 * 1024, 1024 * 1024, limits.lineBytesMax + 64 * 1024];
 /** Last bytes of a file, where notes and totals may stand. */
 const TAIL_BYTES = 16 * 1024;
 
-/** `images`: the path is an image, or a folder of images. */
-function factsOf({ path, text, place = path, purpose, format = 'images' }: ProbeTask) {
+/** Bytes of an image, 0 for a folder of images; undefined for other files. @throws ERR_DATA if it is no regular file */
+function imageBytes({ path, text, place = path, purpose, format = 'images' }: ProbeTask) {
   const mayBeImages = purpose === 'samples' && format === 'images';
-  if (text !== undefined) {
-    const images = mayBeImages && isImage(new Uint8Array(text));
-    return { path, place, text, bytes: text.byteLength, images };
+  const stat = text === undefined ? statSync(place) : undefined;
+  if (stat === undefined || stat.isFile()) {
+    const isOne = mayBeImages && isImage(headOf(text ?? place, MAGIC_BYTES));
+    return isOne ? (stat?.size ?? text?.byteLength) : undefined;
   }
-  const file = openSync(place, 'r');
-  try {
-    const stat = fstatSync(file);
-    if (mayBeImages && stat.isDirectory()) {
-      return { path, place, text, bytes: 0, images: true };
-    }
-    if (!stat.isFile()) {
-      const what = stat.isDirectory() ? 'a folder' : 'not a regular file';
-      throw new SystemError('ERR_DATA', `${path}: ${what}; name the data files themselves`);
-    }
-    const magic = Buffer.alloc(MAGIC_BYTES);
-    readSync(file, magic);
-    return { path, place, text, bytes: stat.size, images: mayBeImages && isImage(magic) };
-  } finally {
-    closeSync(file);
-  }
+  if (mayBeImages && stat.isDirectory()) return 0;
+  const what = stat.isDirectory() ? 'a folder' : 'not a regular file';
+  throw new SystemError('ERR_DATA', `${path}: ${what}; name the data files themselves`);
 }
 
-type Facts = ReturnType<typeof factsOf>;
-
-function readHead(
-  { path, place, bytes, text: given }: Facts,
-  wanted: number,
-  purpose: ProbeTask['purpose'],
-): Head {
-  const text = Buffer.alloc(Math.min(wanted, bytes));
-  const tail = Buffer.alloc(Math.min(TAIL_BYTES, bytes - text.length));
-  const at = bytes - tail.length;
-  const source = openBytes(given ?? place);
-  try {
-    source.read(text, 0, text.length, 0);
-    source.read(tail, 0, tail.length, at);
-  } finally {
-    source.close();
-  }
-  const whole = tail.length === 0;
-  const mark = text.subarray(0, 3).equals(Buffer.of(0xef, 0xbb, 0xbf)) ? 3 : 0;
-  return {
-    path,
-    text: text.subarray(mark),
-    mark,
-    whole,
-    ...(!whole && { tail: { text: tail, at } }),
-    bytes,
-    purpose,
-  };
+function readHead({ path, place = path, text: given, purpose }: ProbeTask, wanted: number): Head {
+  return withBytes(given ?? place, ({ size: bytes, read }) => {
+    const text = read(0, wanted);
+    const whole = bytes <= wanted;
+    const at = Math.max(wanted, bytes - TAIL_BYTES);
+    const tail = !whole && { tail: { text: read(at, TAIL_BYTES), at } };
+    const mark = text.subarray(0, 3).equals(Buffer.of(0xef, 0xbb, 0xbf)) ? 3 : 0;
+    return { path, text: text.subarray(mark), mark, whole, ...tail, bytes, purpose };
+  });
 }
 
 type Found = Pick<Probe, 'format' | 'evidence'>;
@@ -182,15 +151,15 @@ function settled(
 
 /** Detects the format of the file, or its wrapping. @throws ERR_DATA if it is empty, unreadable or has a wrong header */
 export function probe(task: ProbeTask): ResultOf<ProbeTask> {
-  const given = factsOf(task);
-  const facts = { path: given.path, bytes: given.bytes };
-  if (given.images) {
-    return { kind: 'probe', probe: { ...facts, format: 'images', dataAt: 0, dataLine: 1 } };
+  const { path } = task;
+  const bytes = imageBytes(task);
+  if (bytes !== undefined) {
+    return { kind: 'probe', probe: { path, bytes, format: 'images', dataAt: 0, dataLine: 1 } };
   }
   for (const wanted of HEAD_BYTES) {
-    const head = readHead(given, wanted, task.purpose);
+    const head = readHead(task, wanted);
     if (head.text.length === 0) {
-      throw errorAt(task.path, 1, 1, 'the file has no data', 'the end of the file');
+      throw errorAt(path, 1, 1, 'the file has no data', 'the end of the file');
     }
     const wrapping = wrappingOf(head, task);
     if (wrapping !== undefined) return { kind: 'wrapped', wrapping };
@@ -198,10 +167,10 @@ export function probe(task: ProbeTask): ResultOf<ProbeTask> {
     const found = formatOf(head, task) ?? (isLast ? lastResort(head, task) : undefined);
     const shape = found === undefined ? null : shapedBy(head, found, task);
     if (found !== undefined && shape !== null) {
-      return settled({ ...facts, ...found, ...shape }, head, task);
+      return settled({ path, bytes: head.bytes, ...found, ...shape }, head, task);
     }
     if (head.whole) break;
   }
   const rule = `a line has at most ${limits.lineBytesMax} bytes`;
-  throw errorAt(task.path, 1, 1, rule, 'a longer one');
+  throw errorAt(path, 1, 1, rule, 'a longer one');
 }

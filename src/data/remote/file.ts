@@ -8,12 +8,11 @@ import { createBrotliDecompress, createInflate, createInflateRaw } from 'node:zl
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { headOf } from '../bytes.ts';
-import { assertBounded } from '../open/packed/bound.ts';
-import { damageOf } from '../open/packed/damage.ts';
 import type { ScratchFile } from '../open/scratch.ts';
 import { temporaryFailure } from '../written/failure.ts';
 import type { Connection, Reply } from './connection.ts';
 import type { Patience } from './patience.ts';
+import { assertBounded, damageOf } from '../open/refused.ts';
 
 export type RemoteFile = ScratchFile & {
   readonly bytes: number;

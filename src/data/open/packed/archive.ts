@@ -1,13 +1,12 @@
 // A zip file: a workbook, arrays, or one file, which is taken out. With several files, the user has to choose.
 import { SystemError } from '../../../base/errors.ts';
 import { withOutput } from '../output.ts';
-import { refuse } from '../refused.ts';
+import { refuse, assertBounded } from '../refused.ts';
 import { spreadsheet } from '../signatures.ts';
 import type { Opened, OpenTask } from '../task.ts';
-import { assertBounded } from './bound.ts';
-import { damageOf } from './damage.ts';
 import { readEntry, readZip, type Entry, type Zip } from './zip.ts';
-import { someOf } from '../../lists.ts';
+import { someOf, sumOf } from '../../lists.ts';
+import type { Bytes } from '../../bytes.ts';
 
 /** Documents that are archives, by an entry that all of them have. */
 const documents: readonly (readonly [entry: string, what: string, next: string])[] = [
@@ -23,9 +22,9 @@ const isFile = ({ name }: Entry) =>
   !name.endsWith('/') && !/(^|\/)(__MACOSX\/|\._|\.DS_Store$)/.test(name);
 
 /** The unpacked bytes are compared with the size of the file, not with packed sizes: entries may share their bytes. */
-function assertUnpacks(path: string, { size, entries }: Zip): void {
-  const bytes = entries.reduce((sum, entry) => sum + entry.bytes, 0);
-  assertBounded(path, size, bytes);
+function assertUnpacks(path: string, { file, entries }: Zip): void {
+  const bytes = sumOf(entries, (entry) => entry.bytes);
+  assertBounded(path, file.size, bytes);
 }
 
 async function takeOut(task: OpenTask, zip: Zip, files: readonly Entry[]): Promise<Opened> {
@@ -47,8 +46,8 @@ async function takeOut(task: OpenTask, zip: Zip, files: readonly Entry[]): Promi
   return { content: 'bytes', was: `zip of ${entry.name}`, notes: [] };
 }
 
-async function open(task: OpenTask): Promise<Opened> {
-  const zip = readZip(task.place, task.control);
+export async function openArchive(task: OpenTask, file: Bytes): Promise<Opened> {
+  const zip = readZip(file, task.control);
   const has = (name: string) => zip.entries.some((entry) => entry.name === name);
   const known = documents.find(([entry]) => has(entry));
   if (known !== undefined) throw refuse(task.path, { what: known[1], next: known[2] });
@@ -62,12 +61,4 @@ async function open(task: OpenTask): Promise<Opened> {
     return (await import('../tables/arrays.ts')).openArrays(task, zip);
   }
   return takeOut(task, zip, files);
-}
-
-export async function openArchive(task: OpenTask): Promise<Opened> {
-  try {
-    return await open(task);
-  } catch (error) {
-    throw damageOf(task.path, error);
-  }
 }

@@ -1,9 +1,9 @@
 // The directory of a zip file, and the bytes of its entries.
-import { closeSync, fstatSync, openSync, readSync, createReadStream } from 'node:fs';
-import { pipeline } from 'node:stream';
+import { pipeline, Readable } from 'node:stream';
 import { crc32, createInflateRaw } from 'node:zlib';
 import { limits } from '../../../base/limits.ts';
 import { isCancelled } from '../../parse/stream.ts';
+import { piecesIn, readWhole, type Bytes } from '../../bytes.ts';
 
 export type Entry = {
   readonly name: string;
@@ -17,9 +17,7 @@ export type Entry = {
 };
 
 export type Zip = {
-  readonly place: string;
-  /** Bytes of the whole file. */
-  readonly size: number;
+  readonly file: Bytes;
   readonly entries: readonly Entry[];
   readonly control: SharedArrayBuffer;
 };
@@ -38,24 +36,18 @@ const DEFLATED = 8;
 
 const damaged = (what: string) => new RangeError(`zip: ${what}`);
 
-function read(file: number, at: number, bytes: number): Buffer {
-  const into = Buffer.alloc(bytes);
-  if (readSync(file, into, 0, bytes, at) < bytes) throw damaged('it is cut off');
-  return into;
-}
-
 /** Place and size of the directory. */
-function directoryOf(file: number): { at: number; bytes: number } {
-  const { size } = fstatSync(file);
+function directoryOf(file: Bytes): { at: number; bytes: number } {
+  const { size } = file;
   const from = Math.max(size - END_BYTES - COMMENT_BYTES, 0);
-  const tail = read(file, from, size - from);
+  const tail = readWhole(file, from, size - from);
   const signature = Buffer.alloc(4);
   signature.writeUInt32LE(END);
   const end = tail.lastIndexOf(signature);
   if (end < 0 || end + END_BYTES > tail.length) throw damaged('its directory is missing');
   const [bytes, at] = [tail.readUInt32LE(end + 12), tail.readUInt32LE(end + 16)];
   if (end < 20 || tail.readUInt32LE(end - 20) !== END64_PLACE) return { at, bytes };
-  const large = read(file, Number(tail.readBigUInt64LE(end - 12)), 56);
+  const large = readWhole(file, Number(tail.readBigUInt64LE(end - 12)), 56);
   return { at: Number(large.readBigUInt64LE(48)), bytes: Number(large.readBigUInt64LE(40)) };
 }
 
@@ -99,56 +91,40 @@ function entriesOf(directory: Buffer): Entry[] {
 }
 
 /** @throws RangeError when the file has no directory. */
-export function readZip(place: string, control: SharedArrayBuffer): Zip {
-  const file = openSync(place, 'r');
-  try {
-    const { at, bytes } = directoryOf(file);
-    if (bytes > limits.zipDirectoryBytes) throw damaged('its directory is too large');
-    const { size } = fstatSync(file);
-    return { place, size, entries: entriesOf(read(file, at, bytes)), control };
-  } finally {
-    closeSync(file);
-  }
-}
-
-/** Place of the bytes of an entry: behind the header that stands in front of them. */
-function dataOf({ place }: Zip, { at }: Entry): number {
-  const file = openSync(place, 'r');
-  try {
-    const head = read(file, at, LOCAL_BYTES);
-    return at + LOCAL_BYTES + head.readUInt16LE(26) + head.readUInt16LE(28);
-  } finally {
-    closeSync(file);
-  }
+export function readZip(file: Bytes, control: SharedArrayBuffer): Zip {
+  const { at, bytes } = directoryOf(file);
+  if (bytes > limits.zipDirectoryBytes) throw damaged('its directory is too large');
+  return { file, entries: entriesOf(readWhole(file, at, bytes)), control };
 }
 
 /** The bytes of an entry, inflated. @throws RangeError where they are damaged. */
-export async function* readEntry(zip: Zip, entry: Entry): AsyncGenerator<Uint8Array> {
-  const { method, packed, bytes, crc } = entry;
+export async function* readEntry({ file, control }: Zip, entry: Entry): AsyncGenerator<Uint8Array> {
+  const { method, packed, bytes, crc, at } = entry;
   if (method !== STORED && method !== DEFLATED) {
     throw damaged(`compression method ${method} of ${entry.name} is not known; unpack it`);
   }
   if (packed === 0) return;
-  const start = dataOf(zip, entry);
-  const file = createReadStream(zip.place, { start, end: start + packed - 1 });
-  const closed = new Promise<void>((resolve) => file.once('close', () => resolve()));
+  // A header of its own stands in front of the bytes of an entry.
+  const head = readWhole(file, at, LOCAL_BYTES);
+  const start = at + LOCAL_BYTES + head.readUInt16LE(26) + head.readUInt16LE(28);
+  const stored = Readable.from(piecesIn(file, start, start + packed), { objectMode: false });
   // Errors of the file reach the loop below through the pipeline.
   const pieces =
-    method === STORED ? file : pipeline(file, createInflateRaw({ chunkSize: 1 << 20 }), () => {});
+    method === STORED
+      ? stored
+      : pipeline(stored, createInflateRaw({ chunkSize: 1 << 20 }), () => {});
   let sum = 0;
   let got = 0;
   try {
     for await (const piece of pieces as AsyncIterable<Buffer>) {
-      if (isCancelled(zip.control)) return;
+      if (isCancelled(control)) return;
       sum = crc32(piece, sum);
       got += piece.length;
       if (got > bytes) throw damaged(`${entry.name} has more bytes than its directory says`);
       yield piece;
     }
   } finally {
-    pieces.destroy();
-    file.destroy();
-    await closed;
+    stored.destroy();
   }
   if (got !== bytes || sum !== crc) throw damaged(`${entry.name} is damaged`);
 }

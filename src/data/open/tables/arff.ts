@@ -7,14 +7,11 @@
 //   @data
 //   3.5, yes
 //   {0 4}                        wind speed is 4, play its first value
-import { limits } from '../../../base/limits.ts';
 import { quoted, errorAt } from '../../parse/codes.ts';
 import { withOutput } from '../output.ts';
-import { refuse } from '../refused.ts';
 import type { Opened, OpenTask } from '../task.ts';
 import type { Cell } from './cells.ts';
-import { writeRow } from './rows.ts';
-import { textPieces } from './text-lines.ts';
+import { takeLines } from '../rewrite.ts';
 
 type Attribute = {
   readonly name: string;
@@ -84,58 +81,34 @@ function rowOf(line: string, attributes: readonly Attribute[]): Cell[] | undefin
   return row?.length === attributes.length ? row : undefined;
 }
 
-async function* linesOf(task: OpenTask): AsyncGenerator<string> {
-  let rest = '';
-  for await (const piece of textPieces(task)) {
-    const lines = (rest + piece).split('\n');
-    rest = lines.pop() ?? '';
-    if (rest.length > limits.lineBytesMax)
-      throw refuse(task.path, { what: 'ARFF with a line too long', next: 'write it as CSV' });
-    for (const line of lines) yield line.trim();
-  }
-  if (rest !== '') yield rest.trim();
-}
-
 export async function openArff(task: OpenTask): Promise<Opened> {
   const attributes: Attribute[] = [];
-  let number = 0;
+  let last = 0;
   let isData = false;
-  const refuseLine = (rule: string, line: string) =>
-    errorAt(task.path, number, 1, rule, quoted(line));
-  await withOutput(task, async (output) => {
-    for await (const line of linesOf(task)) {
-      number += 1;
-      // Every row keeps the number of its line.
-      if (line === '' || line.startsWith('%') || /^@(relation|end)\b/i.test(line))
-        output.text('\n');
-      else if (isData) {
-        const row = rowOf(line, attributes);
-        if (row === undefined) {
-          throw refuseLine(
-            `a row must have ${attributes.length} values, as there are attributes`,
-            line,
-          );
-        }
-        writeRow(output, row);
-      } else if (/^@data\b/i.test(line)) {
-        isData = true;
-        writeRow(
-          output,
-          attributes.map(({ name }) => name),
-        );
-      } else {
-        const attribute = attributeOf(line);
-        if (attribute === undefined) {
-          throw refuseLine(
-            'a line above the rows must be @attribute NAME TYPE, of numbers or texts',
-            line,
-          );
-        }
-        attributes.push(attribute);
-        output.text('\n');
-      }
+  const refuse = (rule: string, line: string) => errorAt(task.path, last, 1, rule, quoted(line));
+  /** The row of the table that a line becomes, if any. */
+  const rowIn = (line: string): readonly Cell[] | undefined => {
+    if (line === '' || line.startsWith('%') || /^@(relation|end)\b/i.test(line)) return undefined;
+    if (isData) {
+      const row = rowOf(line, attributes);
+      if (row !== undefined) return row;
+      throw refuse(`a row must have ${attributes.length} values, as there are attributes`, line);
     }
-    if (!isData) throw refuseLine('rows must follow a line @data', 'the end of the file');
-  });
-  return { content: 'table', names: true, was: 'ARFF', notes: [] };
+    isData = /^@data\b/i.test(line);
+    if (isData) return attributes.map(({ name }) => name);
+    const attribute = attributeOf(line);
+    if (attribute !== undefined) return void attributes.push(attribute);
+    throw refuse('a line above the rows must be @attribute NAME TYPE, of numbers or texts', line);
+  };
+  const notes = await withOutput(task, (output) =>
+    takeLines(task, undefined, (line, number) => {
+      last = number;
+      const row = rowIn(line.trim());
+      // Every row keeps the number of its line.
+      if (row === undefined) output.text('\n');
+      else output.row(row);
+    }),
+  );
+  if (!isData) throw refuse('rows must follow a line @data', 'the end of the file');
+  return { content: 'table', names: true, was: 'ARFF', notes };
 }

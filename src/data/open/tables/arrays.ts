@@ -1,56 +1,31 @@
 // Files of NumPy: an array of rows, or one with its labels.
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { limits } from '../../../base/limits.ts';
 import { withOutput } from '../output.ts';
-import { damageOf } from '../packed/damage.ts';
 import { entryBytes, type Zip } from '../packed/zip.ts';
 import { refuse } from '../refused.ts';
 import type { Opened, OpenTask } from '../task.ts';
 import { writeIdx } from './idx.ts';
-import { readArray, type Bytes, type NumpyArray } from './npy.ts';
-import { writeRow } from './rows.ts';
+import { readArray, countOf, type NumpyArray } from './npy.ts';
+import type { Bytes } from '../../bytes.ts';
 
 const together = 'save rows and labels together, in Python: numpy.savez("data.npz", X=X, y=y)';
 
-function bytesOf(file: number): Bytes {
-  return {
-    length: fstatSync(file).size,
-    read(at, length) {
-      const bytes = Buffer.alloc(length);
-      if (readSync(file, bytes, 0, length, at) < length) throw new RangeError('it is cut off');
-      return bytes;
-    },
-  };
-}
-
 /** An array of one file. */
-export async function openArray(task: OpenTask): Promise<Opened> {
-  const file = openSync(task.place, 'r');
-  try {
-    const bytes = bytesOf(file);
-    const array = readArray(task.path, bytes);
-    const { shape, names, rows } = array;
-    if (task.arrays === 'all' || (task.arrays === 'images' && shape.length > 2)) {
-      await withOutput(task, async (output) => {
-        writeIdx(output, task.path, array, bytes);
-        return Promise.resolve();
-      });
-      return { content: 'bytes', was: 'npy', notes: [] };
-    }
-    if (shape.length === 1 && names.length === 0) {
-      throw refuse(task.path, { what: 'an array of one dimension', next: together });
-    }
-    await withOutput(task, async (output) => {
-      if (names.length > 0) writeRow(output, names);
-      for (const row of rows()) writeRow(output, row);
-      return Promise.resolve();
-    });
-    return { content: 'table', names: names.length > 0, was: 'npy', notes: [] };
-  } catch (error) {
-    throw damageOf(task.path, error);
-  } finally {
-    closeSync(file);
+export async function openArray(task: OpenTask, file: Bytes): Promise<Opened> {
+  const array = readArray(task.path, file);
+  const { shape, names, rows } = array;
+  if (task.arrays === 'all' || (task.arrays === 'images' && shape.length > 2)) {
+    await withOutput(task, (output) => writeIdx(output, task.path, array, file));
+    return { content: 'bytes', was: 'npy', notes: [] };
   }
+  if (shape.length === 1 && names.length === 0) {
+    throw refuse(task.path, { what: 'an array of one dimension', next: together });
+  }
+  await withOutput(task, (output) => {
+    if (names.length > 0) output.row(names);
+    for (const row of rows()) output.row(row);
+  });
+  return { content: 'table', names: names.length > 0, was: 'npy', notes: [] };
 }
 
 type Named = NumpyArray & { readonly name: string };
@@ -67,12 +42,8 @@ function pairOf(
   const [data, ...moreData] = arrays.filter((array) => !isList(array));
   const [labels, ...moreLabels] = arrays.filter(isList);
   const others = moreData.length + moreLabels.length;
-  if (data !== undefined && others === 0 && labels === undefined) {
-    return { data, labels };
-  }
-  if (data !== undefined && others === 0 && labels?.shape[0] === data.shape[0]) {
-    return { data, labels };
-  }
+  const areMatched = labels === undefined || labels.shape[0] === data?.shape[0];
+  if (data !== undefined && others === 0 && areMatched) return { data, labels };
   const has = (name: string) => arrays.some((array) => array.name === name);
   if (has('indptr') && has('indices')) {
     const next = 'write it in Python: sklearn.datasets.dump_svmlight_file(X, y, "data.svm")';
@@ -88,20 +59,19 @@ export async function openArrays(task: OpenTask, zip: Zip): Promise<Opened> {
   for (const entry of zip.entries) {
     const bytes = await entryBytes(zip, entry, limits.arrayBytes);
     const read = (at: number, length: number) => bytes.subarray(at, at + length);
-    const array = readArray(task.path, { length: bytes.length, read });
+    const array = readArray(task.path, { size: bytes.length, read });
     arrays.push({ ...array, name: entry.name.replace(/\.npy$/, '') });
   }
   const { data, labels } = pairOf(task.path, arrays);
-  const columns = data.shape.slice(1).reduce((product, size) => product * size, 1);
+  const columns = countOf(data.shape.slice(1));
   const names = Array.from({ length: columns }, (_, i) => `${data.name}.${i}`);
-  await withOutput(task, async (output) => {
-    writeRow(output, labels === undefined ? names : [...names, labels.name]);
+  await withOutput(task, (output) => {
+    output.row(labels === undefined ? names : [...names, labels.name]);
     const targets = labels?.rows();
     for (const row of data.rows()) {
       const target = targets?.next().value as readonly string[] | undefined;
-      writeRow(output, target === undefined ? row : [...row, ...target]);
+      output.row(target === undefined ? row : [...row, ...target]);
     }
-    return Promise.resolve();
   });
   return { content: 'table', names: true, was: 'npz', notes: [] };
 }

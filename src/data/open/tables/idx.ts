@@ -2,7 +2,7 @@
 // all other numbers become f32.
 import type { Output } from '../output.ts';
 import { refuse } from '../refused.ts';
-import type { Bytes, NumpyArray } from './npy.ts';
+import { countOf, type NumpyArray, type ArrayBytes } from './npy.ts';
 
 const [BYTES, FLOATS] = [8, 13];
 const BLOCK_VALUES = 1 << 18;
@@ -12,11 +12,8 @@ const BLOCK_VALUES = 1 << 18;
  */
 const CHANNELS_MAX = 4;
 
-const sizeOf = (dimensions: readonly number[]) =>
-  dimensions.reduce((product, size) => product * size, 1);
-
 /** Values of some rows at a time. */
-function* blocksOf(path: string, array: NumpyArray, bytes: Bytes, width: number) {
+function* blocksOf(path: string, array: NumpyArray, bytes: ArrayBytes, width: number) {
   const rows = Math.max(1, Math.floor(BLOCK_VALUES / width));
   const [count = 0] = array.shape;
   const { raw } = array;
@@ -61,9 +58,9 @@ function reordered<T extends Uint8Array | Float32Array>(values: T, order: Int32A
   return all;
 }
 
-export function writeIdx(output: Output, path: string, array: NumpyArray, bytes: Bytes): void {
+export function writeIdx(output: Output, path: string, array: NumpyArray, bytes: ArrayBytes): void {
   const [count = 0, ...inner] = array.shape;
-  const width = sizeOf(inner);
+  const width = countOf(inner);
   const [channels = 0, height = 0, columns = 0] = inner;
   const turned = inner.length === 3 && channels <= CHANNELS_MAX && columns > CHANNELS_MAX;
   // Labels may be a column.

@@ -5,19 +5,17 @@
 import { withOutput } from '../output.ts';
 import { textColumn } from '../parts.ts';
 import type { Opened, OpenTask } from '../task.ts';
-import { writeRow } from './rows.ts';
-import { takeLines } from './text-lines.ts';
+import { takeLines } from '../rewrite.ts';
 
 const LABEL = /(?<=^|[\s,])__label__([^\s,]+)[\s,]*/g;
 
 export async function openLabelled(task: OpenTask): Promise<Opened> {
-  let notes: Opened['notes'] = [];
-  await withOutput(task, async (output) => {
-    writeRow(output, [textColumn, 'label']);
-    notes = await takeLines(task, undefined, (line) => {
+  const notes = await withOutput(task, (output) => {
+    output.row([textColumn, 'label']);
+    return takeLines(task, undefined, (line) => {
       if (line.trim() === '') return;
       const labels = Array.from(line.matchAll(LABEL), ([, label]) => label);
-      writeRow(output, [line.replace(LABEL, '').trim(), labels.join()]);
+      output.row([line.replace(LABEL, '').trim(), labels.join()]);
     });
   });
   return { content: 'table', names: true, was: 'fastText', notes };

@@ -23,9 +23,8 @@ import type {
 } from '../task.ts';
 import type { Cell } from './cells.ts';
 import { unpack, unpivot } from './ratings.ts';
-import { writeRow } from './rows.ts';
-import { takeLines } from './text-lines.ts';
 import { upTo } from '../../lists.ts';
+import { takeLines } from '../rewrite.ts';
 
 /** Most characters of a table whose rows and columns are exchanged: all of it lies in memory. */
 const TURNED_MAX = 2 ** 28;
@@ -167,7 +166,7 @@ export async function layTable(task: OpenTask, layout: Layout): Promise<Opened> 
   const told = notes.map((text): Note => ({ text: `${path}: ${text}`, doubt }));
   let number = 0;
   await withOutput(task, async (output) => {
-    const write: Write = (cells) => writeRow(output, cells);
+    const write: Write = (cells) => output.row(cells);
     if (names.length > 0) write(names);
     const encoding = await takeLines(task, by, (line) => {
       number += 1;

@@ -2,9 +2,10 @@
 import { refuse } from '../refused.ts';
 import { timeText, type Cell } from './cells.ts';
 import { upTo } from '../../lists.ts';
+import { readWhole, type Bytes } from '../../bytes.ts';
 
 /** Bytes of a file, or of an entry of an archive. */
-export type Bytes = { readonly length: number; read(at: number, length: number): Buffer };
+export type ArrayBytes = Pick<Bytes, 'size' | 'read'>;
 
 export type NumpyArray = {
   readonly shape: readonly number[];
@@ -106,13 +107,13 @@ const PREFIX = 6;
 const BLOCK_BYTES = 1 << 19;
 
 /** The line of Python, and where the cells begin. */
-function headOf(bytes: Bytes): { text: string; at: number } {
-  const version = bytes.read(PREFIX, 1)[0] ?? 1;
+function headOf(bytes: ArrayBytes): { text: string; at: number } {
+  const version = readWhole(bytes, PREFIX, 1)[0] ?? 1;
   const long = version > 1;
-  const size = bytes.read(PREFIX + 2, 4);
+  const size = readWhole(bytes, PREFIX + 2, 4);
   const length = long ? size.readUInt32LE(0) : size.readUInt16LE(0);
   const from = PREFIX + 2 + (long ? 4 : 2);
-  const text = bytes.read(from, length).toString(version < 3 ? 'latin1' : 'utf8');
+  const text = readWhole(bytes, from, length).toString(version < 3 ? 'latin1' : 'utf8');
   return { text, at: from + length };
 }
 
@@ -139,7 +140,9 @@ function parseHead(text: string): Head {
   return JSON.parse(json) as Head;
 }
 
-const countOf = (shape: readonly number[]) => shape.reduce((product, size) => product * size, 1);
+/** Number of cells in an array of this shape. */
+export const countOf = (shape: readonly number[]) =>
+  shape.reduce((product, size) => product * size, 1);
 
 /** The cells of an element; undefined for an element that only Python can read. */
 function fieldsOf(type: Type, name = ''): (Field | undefined)[] {
@@ -155,7 +158,7 @@ function fieldsOf(type: Type, name = ''): (Field | undefined)[] {
 
 /** Places of the cells of the first row, in elements, and the distance to the next row. */
 function layoutOf([rows = 0, ...rest]: readonly number[], byColumn: boolean) {
-  const width = rest.reduce((product, size) => product * size, 1);
+  const width = countOf(rest);
   if (!byColumn) return { step: width, places: upTo(width) };
   const places = Array.from({ length: width }, (_, cell) => {
     let [left, place] = [cell, 0];
@@ -173,7 +176,7 @@ function layoutOf([rows = 0, ...rest]: readonly number[], byColumn: boolean) {
 const viewOf = (bytes: Buffer) => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 
 /** @throws ERR_DATA for cells that only Python reads, RangeError when the file is cut off. */
-export function readArray(path: string, bytes: Bytes): NumpyArray {
+export function readArray(path: string, bytes: ArrayBytes): NumpyArray {
   const { text, at: start } = headOf(bytes);
   const { descr, fortran_order, shape } = parseHead(text);
   const all = fieldsOf(descr);
@@ -185,7 +188,7 @@ export function readArray(path: string, bytes: Bytes): NumpyArray {
   const size = fields.reduce((sum, field) => sum + field.size, 0);
   const { step, places } = layoutOf(shape, fortran_order);
   const rows = shape[0] ?? 0;
-  if (bytes.length < start + rows * places.length * size) throw new RangeError('it is cut off');
+  if (bytes.size < start + rows * places.length * size) throw new RangeError('it is cut off');
   const isRaw = descr === '|u1' || descr === '<f4';
   const isByRow = step === places.length || places.length === 1;
   const cellsAt = (view: DataView, at: number) => {
@@ -206,7 +209,7 @@ export function readArray(path: string, bytes: Bytes): NumpyArray {
       for (let first = 0; first < rows; first += block) {
         const count = Math.min(block, rows - first);
         const read = (place: number, length: number) =>
-          viewOf(bytes.read(start + (place + first * step) * size, length * size));
+          viewOf(readWhole(bytes, start + (place + first * step) * size, length * size));
         // Rows lie together, or the cells of a column do.
         const together = step > 1 || places.length === 1 ? read(0, count * step) : undefined;
         const columns = together === undefined ? places.map((place) => read(place, count)) : [];

@@ -1,9 +1,7 @@
 // Parquet, a group of rows at a time.
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import type { FileMetaData, SchemaTree } from 'hyparquet';
 import { withOutput } from '../output.ts';
-import { damageOf } from '../packed/damage.ts';
 import type { Opened, OpenTask } from '../task.ts';
 import { createColumns, type Fill } from './columns.ts';
 import {
@@ -13,7 +11,8 @@ import {
   parquetSchema,
 } from './parquet-packages.ts';
 import { assertShallow, readersOf, type Reader } from './parquet-types.ts';
-import { flatten, writeRow } from './rows.ts';
+import { flatten } from './rows.ts';
+import { readWhole, type Bytes } from '../../bytes.ts';
 
 /** Node's own decompressors are faster. */
 const unpackers = {
@@ -23,26 +22,17 @@ const unpackers = {
     brotliDecompressSync(packed, { maxOutputLength }),
 };
 
-function bytesOf(file: number) {
-  const { size } = fstatSync(file);
-  return {
-    byteLength: size,
-    slice(start: number, end = size): ArrayBuffer {
-      const bytes = new ArrayBuffer(end - start);
-      for (let at = 0; at < bytes.byteLength;) {
-        const got = readSync(file, new Uint8Array(bytes, at), { position: start + at });
-        if (got === 0) throw new RangeError('it is cut off');
-        at += got;
-      }
-      return bytes;
-    },
-  };
-}
+/** A file as the package reads it. */
+const slicesOf = (file: Bytes) => ({
+  byteLength: file.size,
+  slice: (start: number, end = file.size) =>
+    readWhole(file, start, end - start).buffer as ArrayBuffer,
+});
 
 type Column = { readonly name: string; readonly values: ArrayLike<unknown> };
 
 type Table = {
-  readonly file: ReturnType<typeof bytesOf>;
+  readonly file: ReturnType<typeof slicesOf>;
   readonly metadata: FileMetaData;
   /** Columns in their order. */
   readonly names: readonly string[];
@@ -111,31 +101,21 @@ async function write(task: OpenTask, table: Table, nested: boolean): Promise<voi
   }
   const columns = seen.end();
   await withOutput(task, async (output) => {
-    writeRow(
-      output,
-      columns.names.map((name) => (isIndex(name) ? '' : name)),
-    );
+    output.row(columns.names.map((name) => (isIndex(name) ? '' : name)));
     for await (const group of rowGroups(table)) {
-      for (const row of rowsOf(group, readers)) writeRow(output, columns.row(row));
+      for (const row of rowsOf(group, readers)) output.row(columns.row(row));
     }
   });
 }
 
-export async function openParquet(task: OpenTask): Promise<Opened> {
-  const descriptor = openSync(task.place, 'r');
-  try {
-    const file = bytesOf(descriptor);
-    const metadata = await parquetMetadataAsync(file);
-    assertShallow(task.path, metadata);
-    const { children } = parquetSchema(metadata);
-    const all = children.map(({ element }) => element.name);
-    const names = [...all.filter(isIndex), ...all.filter((name) => !isIndex(name))];
-    const readers = readersOf(metadata, children);
-    await write(task, { file, metadata, names, readers }, children.some(isNested));
-  } catch (error) {
-    throw damageOf(task.path, error);
-  } finally {
-    closeSync(descriptor);
-  }
+export async function openParquet(task: OpenTask, bytes: Bytes): Promise<Opened> {
+  const file = slicesOf(bytes);
+  const metadata = await parquetMetadataAsync(file);
+  assertShallow(task.path, metadata);
+  const { children } = parquetSchema(metadata);
+  const all = children.map(({ element }) => element.name);
+  const names = [...all.filter(isIndex), ...all.filter((name) => !isIndex(name))];
+  const readers = readersOf(metadata, children);
+  await write(task, { file, metadata, names, readers }, children.some(isNested));
   return { content: 'table', names: true, was: 'Parquet', notes: [] };
 }

@@ -1,13 +1,8 @@
 // Records and lists as rows of a table.
-import type { Output } from '../output.ts';
 import type { Note } from '../task.ts';
 import { withoutMarks } from './json-text.ts';
-import { lineText, type Cell } from './cells.ts';
+import type { Cell } from './cells.ts';
 import type { Columns } from './columns.ts';
-
-export function writeRow(output: Output, cells: readonly Cell[]): void {
-  output.text(`${lineText(cells)}\n`);
-}
 
 const isNumber = (value: unknown) =>
   typeof value === 'number' || typeof value === 'bigint' || value === null;

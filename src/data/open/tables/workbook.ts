@@ -4,7 +4,6 @@ import { withOutput } from '../output.ts';
 import { readEntry, type Zip } from '../packed/zip.ts';
 import type { Opened, OpenTask } from '../task.ts';
 import { openBook, openSheet, type Archive, type Sheet } from './book.ts';
-import { writeRow } from './rows.ts';
 
 /** The requested sheet, by name or number, or the first visible one. */
 function chosen(path: string, sheets: readonly Sheet[], wanted: string | undefined): Sheet {
@@ -21,14 +20,9 @@ function chosen(path: string, sheets: readonly Sheet[], wanted: string | undefin
 
 export async function openWorkbook(task: OpenTask, zip: Zip): Promise<Opened> {
   const { path } = task;
-  const archive: Archive = {
-    names: zip.entries.map(({ name }) => name),
-    read: (name) =>
-      readEntry(
-        zip,
-        zip.entries.find((entry) => entry.name === name)!,
-      ),
-  };
+  const entries = new Map(zip.entries.map((entry) => [entry.name, entry]));
+  const read = (name: string) => readEntry(zip, entries.get(name)!);
+  const archive: Archive = { names: [...entries.keys()], read };
   const { book, sheets } = await openBook(archive, path);
   const sheet = chosen(path, sheets, task.sheet);
   const rows = await openSheet(archive, sheet, book);
@@ -42,7 +36,7 @@ export async function openWorkbook(task: OpenTask, zip: Zip): Promise<Opened> {
       // Each row becomes the line with its number.
       output.text('\n'.repeat(Math.max(number - line, 0)));
       line = Math.max(number, line) + 1;
-      writeRow(output, texts);
+      output.row(texts);
     }
   });
   const others = sheets.filter(({ name, hidden }) => !hidden && name !== sheet.name);
