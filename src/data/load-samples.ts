@@ -8,11 +8,11 @@ import { headOf } from './bytes.ts';
 import { listedImages, type ListedImage } from './images/table.ts';
 import { probeFiles, requireFormat } from './load/files.ts';
 import { withSession, type Host, type Session } from './load/session.ts';
-import type { Arrays } from './open/task.ts';
 import { textColumn } from './open/parts.ts';
 import { cellName, ownColumns, type Schema } from './table/schema.ts';
 import type { Format, Probe } from './probe/shapes.ts';
 import type { SamplesOptions, LoadedSamples } from './load/sample-options.ts';
+import type { Arrays } from './tasks.ts';
 
 export type { Host, Watch } from './load/session.ts';
 

@@ -3,7 +3,7 @@
 //
 //   main                                      loader thread
 //   probe    path                  ------>    what the file is, where its data begins
-//   open     a file that is none   ------>    its text in another file (open/task.ts)
+//   open     a wrapped file        ------>    what was in it, in a file of this process's own, which is probed next
 //   parse    chunk k of a file     ------>    blocks in the arena, or the first violation in it
 //   images   rows of an idx file   ------>    a block in the arena
 //   measure  files of images       ------>    their sizes
@@ -13,12 +13,12 @@ import type { Range } from '../base/ranges.ts';
 import type { Rules } from './parse/rules.ts';
 import type { FileForm, Probe } from './probe/shapes.ts';
 import type { ErrorCode } from '../base/errors.ts';
-import type { Arrays, OpenResult, OpenTask, Wrapped } from './open/task.ts';
 import type { ImageShape, RatingNames, SampleBlock } from './dataset.ts';
 import type { Violation } from './parse/codes.ts';
 import type { SpillFile } from './spill/places.ts';
 import type { Step } from './steps.ts';
 import type { ByteSource } from './bytes.ts';
+import type { Packing } from '../base/packings.ts';
 
 export type { Step } from './steps.ts';
 
@@ -79,6 +79,83 @@ export type ProbeTask = FileForm & {
   /** Ratings are counts of events: 0 means no event. */
   readonly counts?: boolean | undefined;
 };
+
+/** Recognised by the first bytes of a file, never by its name. */
+export type Wrapping =
+  /** Text with oddities (oddities.ts), or in an encoding that was named. */
+  | 'text'
+  | 'utf-16le'
+  | 'utf-16be'
+  | 'utf-32le'
+  | 'utf-32be'
+  | 'gzip'
+  | Packing
+  | 'json'
+  | 'arff'
+  | 'npy'
+  /** A table whose lines are not one sample or one rating each. */
+  | 'layout'
+  /** Texts behind their labels: __label__x. */
+  | 'labelled';
+
+/** An assumption that is reported; a doubt if another one would have been plausible. */
+export type Note = { readonly text: string; readonly doubt: boolean };
+
+/** Instructions for opening a file before a parser reads it. */
+export type Wrapped = {
+  readonly wrapping: Wrapping;
+  /** CSV whose quoted fields have line breaks: the byte between fields. */
+  readonly delimiter?: number;
+  /** A table with a layout: the task by which the opener finds it again. */
+  readonly probed?: ProbeTask;
+  /** A table whose labels are in a file of their own, a line each. */
+  readonly beside?: {
+    readonly data: Probe;
+    readonly labels: Probe;
+    readonly place: string;
+    readonly column: number;
+  };
+};
+
+/**
+ * Arrays of NumPy that become idx files: only arrays of images, with three dimensions or more, or all arrays, if
+ * labels are in a file of their own. Other arrays become tables.
+ */
+export type Arrays = 'images' | 'all';
+
+/** Options of the user about the files that are opened. */
+export type Opening = {
+  /** Encoding of text that is not UTF-8; detected when absent. */
+  readonly encoding?: string | undefined;
+  /** Name or number, from 1, of the sheet of a workbook; the first one when absent. */
+  readonly sheet?: string | undefined;
+};
+
+export type OpenTask = Wrapped &
+  Opening & {
+    readonly kind: 'open';
+    readonly arrays?: Arrays | undefined;
+    /** Kind of data that is made of the file. */
+    readonly purpose?: string | undefined;
+    /** The file's name in messages, and its place. */
+    readonly path: string;
+    readonly place: string;
+    /** The file to write. */
+    readonly to: string;
+    readonly control: SharedArrayBuffer;
+  };
+
+/** The result: the bytes of another file, plain text, or a table as comma-separated values. */
+export type Opened = {
+  readonly content: 'bytes' | 'text' | 'table';
+  /** For a table: true if its first line has the names of the columns. */
+  readonly names?: boolean;
+  /** Former format of the file, for messages: `bzip2`, `windows-1252`. */
+  readonly was: string;
+  readonly notes: readonly Note[];
+};
+
+export type OpenResult = Opened & { readonly kind: 'opened' };
 
 /** Destination of parsed values. */
 export type Sink =

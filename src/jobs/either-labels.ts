@@ -6,10 +6,10 @@ import { SystemError } from '../base/errors.ts';
 import { together } from '../base/together.ts';
 import { placeAt } from '../data/remote/address.ts';
 import { loadSamples } from '../data/load-samples.ts';
-import type { Note } from '../data/open/task.ts';
 import { shapeOfLabels, type LabelShape } from '../models/contract/label-shape.ts';
 import { TEXT_SHARE, valuesIn, valuesOfLabels } from '../models/contract/label-values.ts';
 import type { LoadedSamples, SamplesOptions, KindOf } from '../data/load/sample-options.ts';
+import type { Note } from '../data/tasks.ts';
 
 type Reader = Parameters<typeof loadSamples>[2];
 

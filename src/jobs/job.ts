@@ -9,7 +9,6 @@ import type { Metrics, ModelOptions } from '../models/contract/options.ts';
 import type { ClusterPlace } from '../base/place.ts';
 import type { Dataset, RatingNames } from '../data/dataset.ts';
 import type { Watch } from '../data/load-samples.ts';
-import type { Opening } from '../data/open/task.ts';
 import type { Inspection } from '../data/inspect.ts';
 import type { FileForm } from '../data/probe/shapes.ts';
 import type { RemoteFiles } from '../data/remote/address.ts';
@@ -29,6 +28,7 @@ import type { NetworkOptions } from '../sim/options.ts';
 import type { VirtualRun } from '../sim/simulated-runs.ts';
 import type { SamplesOptions, TableOptions } from '../data/load/sample-options.ts';
 import type { CorpusOptions, TextOptions } from '../data/corpus/options.ts';
+import type { Opening } from '../data/tasks.ts';
 
 export type InputOptions = FileForm & {
   /** CSV: name or number of the label column, or `last`. */

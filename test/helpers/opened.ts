@@ -3,8 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { open } from '../../src/data/open/opener.ts';
-import type { OpenTask } from '../../src/data/open/task.ts';
-import { CONTROL_BYTES } from '../../src/data/tasks.ts';
+import { CONTROL_BYTES, type OpenTask } from '../../src/data/tasks.ts';
 
 type OpenedText = {
   readonly lines: readonly string[];

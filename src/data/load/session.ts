@@ -9,7 +9,6 @@ import type { LoaderPool } from '../loader-pool.ts';
 import { closeSpill, openSpill } from '../spill/file.ts';
 import { takePlace, type SpillFile } from '../spill/places.ts';
 import { noteViolation, oddity } from '../open/oddities.ts';
-import type { Note, Opening } from '../open/task.ts';
 import { createTexts, type Texts } from '../open/texts.ts';
 import type { RemoteFiles } from '../remote/address.ts';
 import { openFiles, type Files } from './borrowed.ts';
@@ -17,6 +16,8 @@ import {
   CONTROL_BYTES,
   controlCell,
   PROGRESS_CELL,
+  type Note,
+  type Opening,
   type Failure,
   type LoaderTask,
   type ResultOf,

@@ -4,11 +4,10 @@ import { stat } from 'node:fs/promises';
 import { SystemError } from '../../base/errors.ts';
 import type { Session } from '../load/session.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
-import type { ProbeTask } from '../tasks.ts';
+import type { ProbeTask, Wrapped, Wrapping } from '../tasks.ts';
 import { bitsOf, oddity } from './oddities.ts';
 import { isFolder } from './paths.ts';
 import { isPipe, receive } from './pipe.ts';
-import type { Wrapped, Wrapping } from './task.ts';
 import type { TextFile } from './text-folder.ts';
 import { someOf } from '../lists.ts';
 
@@ -184,24 +183,18 @@ async function withLabels(
   const [own, other] = [data?.shape, beside?.shape];
   if (looks.length !== 2 || own?.kind !== 'csv' || other?.kind !== 'csv') return looks;
   const { files, texts } = session;
-  const { path, dataLine } = data!;
+  const { path } = data!;
   if (texts.wasOf(path).includes(JOINED)) return looks.slice(0, 1);
   const column = labelsIn(other, own);
   const areNamed = own.hasHeader && other.hasHeader;
   const isNext =
     own.fields === other.fields && !(areNamed && own.headings[0] !== other.headings[0]);
   if (column < 0 || isNext || own.fields < other.fields) return looks;
-  const labels = {
-    path: beside!.path,
-    place: await files.fetched(beside!.path),
-    delimiter: other.delimiter,
-    column,
-    name: other.headings[column] || 'label',
-    firstLine: beside!.dataLine,
-  };
-  const { delimiter, headings: names } = own;
-  const layout = { layout: 'beside', names, firstLine: dataLine, labels } as const;
-  await open(session, path, { wrapping: 'layout', delimiter, layout });
+  const place = await files.fetched(beside!.path);
+  await open(session, path, {
+    wrapping: 'layout',
+    beside: { data: data!, labels: beside!, place, column },
+  });
   return [await lookAt(session, path, asked)];
 }
 

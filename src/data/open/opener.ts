@@ -1,9 +1,8 @@
 // Opens a file that no parser reads as it is. Each format's code is loaded with the first file that needs it.
-import { assert } from '../../base/assert.ts';
 import { isCompressed } from '../../base/packings.ts';
-import type { Opened, OpenResult, OpenTask } from './task.ts';
 import { openBytes, type Bytes } from '../bytes.ts';
 import { damageOf } from './refused.ts';
+import type { Opened, OpenResult, OpenTask } from '../tasks.ts';
 
 /** Opens a file of a binary format. Errors of its decoder mean that the file is damaged. */
 async function openBinary(task: OpenTask, open: (task: OpenTask, file: Bytes) => Promise<Opened>) {
@@ -33,11 +32,8 @@ async function opened(task: OpenTask): Promise<Opened> {
       return (await import('./tables/json.ts')).openJson(task);
     case 'arff':
       return (await import('./tables/arff.ts')).openArff(task);
-    case 'layout': {
-      const { layout } = task;
-      assert(layout !== undefined, 'the probe says how the table is read');
-      return (await import('./tables/layouts.ts')).layTable(task, layout);
-    }
+    case 'layout':
+      return (await import('./tables/layouts.ts')).layTable(task);
     case 'labelled':
       return (await import('./tables/labelled.ts')).openLabelled(task);
     case 'text':

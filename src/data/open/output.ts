@@ -6,7 +6,7 @@ import { bytesText } from '../../base/format.ts';
 import { isCancelled } from '../parse/stream.ts';
 import { temporaryFailure } from '../written/failure.ts';
 import { lineText, type Cell } from './tables/cells.ts';
-import type { OpenTask } from './task.ts';
+import type { OpenTask } from '../tasks.ts';
 
 const PIECE_BYTES = 1024 * 1024;
 /** Share of the free space that one file may take. */

@@ -10,7 +10,7 @@ import { limits } from '../../base/limits.ts';
 import { isCancelled } from '../parse/stream.ts';
 import { temporaryFailure } from '../written/failure.ts';
 import type { ScratchFile } from './scratch.ts';
-import type { Note } from './task.ts';
+import type { Note } from '../tasks.ts';
 
 const TICK_MS = 100;
 const FIRST_BYTES = 64 * 1024;

@@ -2,13 +2,12 @@
 import { isUtf8 } from 'node:buffer';
 import { headLines, looksIdx, type Head } from '../probe/head.ts';
 import { isBinary } from '../probe/unknown.ts';
-import type { ProbeTask } from '../tasks.ts';
+import type { ProbeTask, Wrapping } from '../tasks.ts';
 import { oddity } from './oddities.ts';
 import { leftOpen, withoutBackslashes } from './quotes.ts';
 import { refuse } from './refused.ts';
 import { signatureOf } from './signatures.ts';
 import { looksJson } from './tables/json-text.ts';
-import type { Wrapping } from './task.ts';
 
 type Start = Pick<Head, 'path' | 'text' | 'mark' | 'whole'>;
 

@@ -6,8 +6,8 @@ import { readPieces } from '../parse/stream.ts';
 import { encodingOf } from './encoding/encoding.ts';
 import { createPlainer } from './lines.ts';
 import { withOutput } from './output.ts';
-import type { Opened, OpenTask, Note } from './task.ts';
 import { errorAt } from '../parse/codes.ts';
+import type { Opened, OpenTask, Note } from '../tasks.ts';
 
 /** Passes the text to `take` in pieces of whole lines. `delimiter`: see `createPlainer`. Returns its encoding. */
 async function takeText(

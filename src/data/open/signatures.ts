@@ -3,7 +3,7 @@
 import { packingOf } from '../../base/packings.ts';
 import { isImage, otherFormat } from '../images/header.ts';
 import type { Refusal } from './refused.ts';
-import type { Wrapping } from './task.ts';
+import type { Wrapping } from '../tasks.ts';
 
 type Signature = readonly [begins: string, is: Wrapping | Refusal];
 

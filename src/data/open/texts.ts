@@ -3,7 +3,7 @@
 import type { Talk } from '../../base/together.ts';
 import type { Probe } from '../probe/shapes.ts';
 import { bitsOf, note, oddIn, oddity } from './oddities.ts';
-import type { Opened } from './task.ts';
+import type { Opened } from '../tasks.ts';
 
 export type Table = { readonly delimiter: string; readonly header?: boolean };
 

@@ -1,15 +1,27 @@
-// Purchases with several items each, recognised here and made into pairs by src/data/open/tables/ratings.ts.
+// Purchases with several items each, and the layer (layout.ts) that makes pairs of them.
 //
 //   pot,seeds,spade         a line has the items      order,items
 //   whisk,ladle                                       17,"pot, seeds, spade"       a cell has them
 import { choicesIn } from '../cells/pieces.ts';
-import type { Baskets } from '../open/task.ts';
 import { kindOf, splitCells, type Rows } from './cells.ts';
 import { usualCells } from './delimiter.ts';
 import type { Dialect } from './dialect.ts';
 import type { HeadLine } from './head.ts';
 import { candidates } from './roles.ts';
 import { countsOf, upTo } from '../lists.ts';
+import type { Layer } from './layout.ts';
+
+/** Lines or cells with the items of a purchase. */
+type Baskets = {
+  /** Column that says who buys; −1: somebody else buys in each line. */
+  readonly id: number;
+  /** Columns with items. */
+  readonly from: number;
+  readonly to: number;
+  /** Text between the items of a cell. */
+  readonly between?: string;
+  readonly firstLine: number;
+};
 
 const delimiters = [',', ';', '\t', '|', ' '];
 const betweenItems = [',', ';', '|', '/', ' + ', ' & '];
@@ -60,7 +72,7 @@ function lineBaskets(lines: readonly HeadLine[], delimiter: string): Baskets | u
   const wandering = places.filter(({ size }) => size > 1).length;
   if (wandering === 0 || wandering < wanderMin * places.length) return undefined;
   if (items.filter(areDistinct).length < (1 - wanderMin) * items.length) return undefined;
-  return { ...begin, layout: 'baskets', to: Infinity, firstLine: lines[skip]?.number ?? 1 };
+  return { ...begin, to: Infinity, firstLine: lines[skip]?.number ?? 1 };
 }
 
 /** The separator between the items of a column's cells; undefined if each cell is one item. */
@@ -95,21 +107,43 @@ function cellBaskets({ names, rows, first, columns }: Dialect): Baskets | undefi
   const place = { from: list.column, to: list.column + 1, between: list.between };
   // `items` above a single column may have been taken for a row.
   const isName = names.length === 0 && candidates('item', rows[0] ?? []).best.includes(list.column);
-  return { layout: 'baskets', id, ...place, firstLine: first.number + (isName ? 1 : 0) };
+  return { id, ...place, firstLine: first.number + (isName ? 1 : 0) };
 }
 
-/** Delimiter and settings of a file of baskets; undefined for other files. */
-export function findBaskets(
-  lines: readonly HeadLine[],
-  dialect: Dialect,
-  asked: string | undefined,
-): { readonly delimiter: string; readonly table: Baskets } | undefined {
+/** The quantity before or behind an item: 2x tea · 2 × tea · tea x2 · tea (2) */
+const QUANTITY = /^(\d{1,2}) ?(?:x |[×*] ?)(?=\p{L})|(?: [x×*] ?| \()(\d{1,2})\)?$/iu;
+
+/** A line for each item, or two lines for 2x tea. */
+function unpack({ id, from, to, between, firstLine }: Baskets): Layer {
+  const what = between === undefined ? 'lines have the items' : 'cells have the items';
+  const who = id < 0 ? ', each of somebody else' : '';
+  return {
+    was: 'a table of ratings',
+    names: ['user', 'item'],
+    notes: [`its ${what} of a purchase${who}`],
+    firstLine,
+    take(cells, write, line) {
+      const user = id < 0 ? String(line - firstLine + 1) : (cells[id] ?? '');
+      const found = cells.slice(from, to);
+      const items =
+        between === undefined ? found : found.flatMap((cell) => choicesIn(cell, between));
+      for (const item of items) {
+        const [, before, behind = before] = QUANTITY.exec(item) ?? [];
+        const name = item.replace(QUANTITY, '');
+        for (let n = name === '' ? 0 : Number(behind ?? 1); n > 0; n--) write([user, name]);
+      }
+    },
+  };
+}
+
+/** The layout of a file of baskets; undefined for other files. `asked`: the delimiter that an option names. */
+export function findBaskets(lines: readonly HeadLine[], dialect: Dialect, asked?: string) {
   const cells = cellBaskets(dialect);
-  const inCells = cells && { delimiter: dialect.delimiter, table: cells };
+  const inCells = cells && { delimiter: dialect.delimiter, layer: unpack(cells) };
   if (inCells !== undefined && dialect.columns > 1) return inCells;
   for (const delimiter of asked === undefined ? delimiters : [asked]) {
     const table = lineBaskets(lines, delimiter);
-    if (table !== undefined) return { delimiter, table };
+    if (table !== undefined) return { delimiter, layer: unpack(table) };
   }
   return inCells;
 }

@@ -4,9 +4,9 @@ import type { ProbeTask } from '../tasks.ts';
 import { columnsOf, isNumber } from './cells.ts';
 import { readDialect, type Dialect } from './dialect.ts';
 import { findBelow } from './below.ts';
-import { layoutOf } from './layout.ts';
 import { dataError, firstAndLast, headLines, tableLines, type Head } from './head.ts';
 import { someOf, where } from '../lists.ts';
+import { layerOf } from './layout.ts';
 
 /**
  * Unique names of columns. Of equal names the first stays, and the others get a number, as in pandas and R: score,
@@ -29,10 +29,7 @@ export function distinctNames(headings: readonly string[]): readonly string[] {
   });
 }
 
-export function equalNames(
-  headings: readonly string[],
-  names: readonly string[],
-): string | undefined {
+function equalNames(headings: readonly string[], names: readonly string[]): string | undefined {
   const renamed = names.filter((name, at) => name !== headings[at]);
   const [first] = renamed;
   if (first === undefined) return undefined;
@@ -114,9 +111,8 @@ export function csvShape(head: Head, task: ProbeTask) {
     ...(everyLine && found[0] !== undefined && { totals: found[0] }),
   };
   // Rows that a program passes are one sample each.
-  const layout =
-    task.purpose === 'samples' && task.text === undefined ? layoutOf(dialect, task) : undefined;
-  const wrapped = layout && ({ wrapping: 'layout', delimiter: shape.delimiter, layout } as const);
+  const layer =
+    task.purpose === 'samples' && task.text === undefined ? layerOf(dialect, task) : undefined;
   const dataLine = first?.number ?? last.number + 1;
   const endsAt = everyLine ? undefined : below?.endsAt;
   return {
@@ -125,6 +121,6 @@ export function csvShape(head: Head, task: ProbeTask) {
     shape,
     ...(endsAt !== undefined && { endsAt }),
     ...(isTold && { notes: found }),
-    ...(wrapped && { wrapped }),
+    ...(layer && { layout: { layer, delimiter: dialect.delimiter } }),
   };
 }

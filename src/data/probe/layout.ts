@@ -1,10 +1,34 @@
-// Recognises tables whose lines are not one sample each. src/data/open/tables/layouts.ts rewrites them.
+// Tables whose lines are not one sample each. A function recognises a layout by the first lines, and returns the layer
+// that rewrites all lines (open/tables/layouts.ts):
+//
+//     lists     6,51 38 38 …,Training           a column for each number of a cell
+//     held      North,Bread,Q1,10 · ,,Q2,11     blanks below a value are that value
+//     turned    gene,S0,S1 · GENE0,4.3,1.2      columns become rows
+//     quoted    "age,city" · "34,Rome"          the cells within each cell
+import { SystemError } from '../../base/errors.ts';
 import { roleOf } from '../open/parts.ts';
-import type { Held, Lists, Quoted, SamplesLayout, Turned } from '../open/task.ts';
 import { isTotalName, SUBTOTAL } from './below.ts';
 import { isNumber, isText, kindOf, splitCells, type Rows } from './cells.ts';
-import type { Known } from './delimiter.ts';
 import type { Dialect } from './dialect.ts';
+import type { ProbeTask } from '../tasks.ts';
+import { sumOf, upTo } from '../lists.ts';
+
+type Write = (cells: readonly (string | undefined)[]) => void;
+
+/** Takes the cells of each line, and writes rows. */
+export type Layer = {
+  readonly was: string;
+  /** Names of the columns; empty if the table has none. 'first': they are the first row that the layer writes. */
+  readonly names: readonly string[] | 'first';
+  readonly notes: readonly string[];
+  /** Another reading is plausible. */
+  readonly doubt?: boolean;
+  /** Number of the first line to take, from 1. */
+  readonly firstLine: number;
+  take(cells: readonly string[], write: Write, line: number): void;
+  /** Returns notes on cells that are left out. */
+  end?(write: Write): readonly string[] | undefined;
+};
 
 /** Fewest numbers in a cell that holds a list: fewer numbers are columns of their own, as in 120/80. */
 const countMin = 16;
@@ -27,7 +51,7 @@ const cellsOf = (rows: Rows, column: number) =>
   rows.map((row) => row[column] ?? '').filter((cell) => !isMissing(cell));
 
 /** The first column whose cells all have the same number of numbers; a few cells may be missing. */
-function findLists(rows: Rows): Pick<Lists, 'column' | 'count'> | undefined {
+function findLists(rows: Rows): { column: number; count: number } | undefined {
   for (const column of rows[0]?.keys() ?? []) {
     const cells = cellsOf(rows, column);
     const [first = ''] = cells;
@@ -45,11 +69,27 @@ const partsColumn = (rows: Rows): number =>
     return cells.length > 0 && cells.every((cell) => roleOf(cell) !== undefined);
   });
 
-function listsIn({ names, rows, columns, first }: Dialect): Lists | undefined {
-  const found = first === undefined ? undefined : findLists(rows);
-  if (found === undefined) return undefined;
-  const firstLine = first!.number;
-  return { layout: 'lists', ...found, parts: partsColumn(rows), columns, names, firstLine };
+function listsIn({ names, rows, columns, first }: Dialect): Layer | undefined {
+  const found = findLists(rows);
+  if (first === undefined || found === undefined) return undefined;
+  const { column, count } = found;
+  const parts = partsColumn(rows);
+  const others = upTo(columns).filter((i) => i !== column && i !== parts);
+  const nameAt = (at: number) => names[at] ?? String(at);
+  const numbered = upTo(count).map((i) => `${nameAt(column)}.${i}`);
+  const left = `"${nameAt(parts)}" says the part of the data set and is left out`;
+  const spread = `the ${count} numbers in each cell of "${nameAt(column)}" are a column each`;
+  return {
+    was: 'a table of lists',
+    names: [...numbered, ...others.map(nameAt)],
+    notes: parts < 0 ? [spread] : [spread, left],
+    firstLine: first.number,
+    take(cells, write) {
+      const own = numbersIn(cells[column] ?? '');
+      const values = numbered.map((_, i) => (own.length === count ? own[i] : ''));
+      write([...values, ...others.map((i) => cells[i])]);
+    },
+  };
 }
 
 /** Fewest rows or columns that show a layout: fewer may fit it by chance. */
@@ -89,12 +129,29 @@ function areGroups(rows: Rows, held: number): boolean {
 }
 
 /** Recognises blanks that stand for the value above them. */
-export function heldIn({ rows: all, names, first }: Dialect): Held | undefined {
+export function heldIn({ rows: all, names, first }: Dialect): Layer | undefined {
   const isSum = (cell: string) => isTotalName(cell) || SUBTOTAL.test(cell);
   const rows = all.filter((row) => !row.some(isSum));
   const held = rows.length < LEAST ? 0 : heldColumns(rows);
   if (held === 0 || first === undefined || !areGroups(rows, held)) return undefined;
-  return { layout: 'held', held, names, firstLine: first.number };
+  const columns = upTo(held).map((at) => names[at] || `column ${at}`);
+  let above: readonly string[] = [];
+  return {
+    was: 'a pivot table',
+    names,
+    notes: [
+      `${columns.join(', ')}: blanks below a value are read as that value, as in a pivot table`,
+    ],
+    doubt: true,
+    firstLine: first.number,
+    take(cells, write) {
+      // Where an outer value begins, the inner ones begin anew.
+      const begin = cells.findIndex((cell) => cell !== '');
+      const row = cells.map((cell, at) => (at < Math.min(begin, held) ? (above[at] ?? '') : cell));
+      if (begin >= 0) above = row;
+      write(row);
+    },
+  };
 }
 
 /** Index of the row with a class for each column, among rows of numbers; −1: there is no such row. */
@@ -112,8 +169,14 @@ function classesIn(all: Rows): number {
   return areSamples ? found : -1;
 }
 
+/** Most characters of a table whose rows and columns are exchanged: all of it lies in memory. */
+const TURNED_MAX = 2 ** 28;
+
 /** Recognises a table with a sample in each column: by a row of classes, or by rows with the model's column names. */
-function turnedIn({ lines, names }: Dialect, { names: known = [] }: Known): Turned | undefined {
+function turnedIn(
+  { lines, names }: Dialect,
+  { path, names: known = [] }: ProbeTask,
+): Layer | undefined {
   const [top, ...below] = lines;
   if (top === undefined || names.length === 0) return undefined;
   const rows = below.map(({ cells }) => cells);
@@ -122,14 +185,34 @@ function turnedIn({ lines, names }: Dialect, { names: known = [] }: Known): Turn
   const met = rows.filter(([name = '']) => columns.has(name)).length;
   const areColumns = 2 * met > rows.length && !names.slice(1).some((name) => columns.has(name));
   if (classes < 0 && !areColumns) return undefined;
-  return { layout: 'turned', classes: classes + 1, firstLine: top.line.number };
+  const taken: (readonly string[])[] = [];
+  let characters = 0;
+  return {
+    was: 'a table on its side',
+    names: 'first',
+    notes: ['its columns are the samples: it is read with rows and columns exchanged'],
+    doubt: true,
+    firstLine: top.line.number,
+    take(cells) {
+      taken.push(cells);
+      characters += sumOf(cells, (cell) => cell.length + 1);
+      if (characters <= TURNED_MAX) return;
+      const rule = `${path}: its columns are the samples, and it is too large to be turned here`;
+      throw new SystemError('ERR_LIMIT', `${rule}; write a row for each sample`);
+    },
+    end(write) {
+      // The last column is the one to predict.
+      if (classes >= 0) taken.push(...taken.splice(classes + 1, 1));
+      for (const column of (taken[0] ?? []).keys()) write(taken.map((line) => line[column]));
+    },
+  };
 }
 
 /**
  * Recognises a table with each line in quotes. Spreadsheets write such lines after reading a CSV file as a single
  * column.
  */
-function quotedIn({ lines, columns }: Dialect): Quoted | undefined {
+function quotedIn({ lines, columns }: Dialect): Layer | undefined {
   const cells = lines.map((line) => line.cells[0] ?? '');
   const [name = '', ...others] = cells;
   if (columns !== 1 || others.length < 2) return undefined;
@@ -139,11 +222,20 @@ function quotedIn({ lines, columns }: Dialect): Quoted | undefined {
     const areNames = names.every(isText) && !/[,;\t]\s/.test(name);
     if (!isEven || !areNames || !names.some((_, at) => rows.every((row) => isNumber(row[at]!))))
       continue;
-    return { layout: 'quoted', between, firstLine: lines[0]!.line.number };
+    return {
+      was: 'a table in quotes',
+      names: 'first',
+      notes: ['each of its lines is in quotes, and is read as several cells'],
+      firstLine: lines[0]!.line.number,
+      take: ([line = ''], write) => write(splitCells(line, between)),
+    };
   }
   return undefined;
 }
 
-/** The layout of a table; undefined where its lines are samples. */
-export const layoutOf = (dialect: Dialect, known: Known): SamplesLayout | undefined =>
-  listsIn(dialect) ?? quotedIn(dialect) ?? turnedIn(dialect, known) ?? heldIn(dialect);
+/** The layer for a table; undefined where its lines are samples. */
+export const layerOf = (dialect: Dialect, task: ProbeTask): Layer | undefined =>
+  listsIn(dialect) ?? quotedIn(dialect) ?? turnedIn(dialect, task) ?? heldIn(dialect);
+
+/** A layer, and the delimiter of the lines that it takes. */
+export type Layout = { readonly layer: Layer; readonly delimiter: string };

@@ -3,7 +3,7 @@ import { statSync } from 'node:fs';
 import { unreachable } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import type { ProbeTask, ResultOf } from '../tasks.ts';
+import type { ProbeTask, ResultOf, Wrapped } from '../tasks.ts';
 import type { Format, Probe } from './shapes.ts';
 import { quoted, errorAt } from '../parse/codes.ts';
 import { assumed, dataError, hasTable, hasWrappedCells, looksIdx, type Head } from './head.ts';
@@ -16,8 +16,8 @@ import { ratingsShape } from './ratings.ts';
 import { refuseForeign, refuseUnknown, tableEvidence } from './unknown.ts';
 import { imageFormats, isImage, MAGIC_BYTES } from '../images/header.ts';
 import { hasOddQuotes, wrappingOf } from '../open/recognise.ts';
-import type { Wrapped } from '../open/task.ts';
 import { headOf, withBytes } from '../bytes.ts';
+import type { Layout } from './layout.ts';
 
 /** Heads are tried shortest first; the last one holds the longest line there may be. */
 const HEAD_BYTES = [64 * 1024, 1024 * 1024, limits.lineBytesMax + 64 * 1024];
@@ -114,10 +114,6 @@ function shapeOf(head: Head, format: Format, task: ProbeTask) {
   }
 }
 
-function formatOf(head: Head, task: ProbeTask): Found | undefined {
-  return task.format === undefined ? detect(head, task) : { format: task.format };
-}
-
 /** The format of a file whose first megabytes are labels alone, or one line. */
 function lastResort(head: Head, task: ProbeTask): Found {
   return task.purpose === 'corpus' ? { format: 'text' } : tableEvidence(head, task);
@@ -134,43 +130,47 @@ function shapedBy(head: Head, found: Found, task: ProbeTask) {
 }
 
 /** A table whose records may go over several lines is read as wrapped text. */
-function settled(
-  { wrapped, ...found }: Probe & { readonly wrapped?: Wrapped },
-  head: Head,
-  task: ProbeTask,
-): ResultOf<ProbeTask> {
-  if (wrapped !== undefined) return { kind: 'wrapped', ...wrapped };
-  const { shape } = found;
+function quotedText({ shape }: Probe, head: Head, task: ProbeTask): Wrapped | undefined {
   // In ratings, a quote that is never closed spoils its own line only.
   const isWrapped =
     (shape?.kind === 'csv' && hasOddQuotes(head, task, shape.delimiter)) ||
     (shape?.kind === 'ratings' && hasWrappedCells(head));
-  if (!isWrapped) return { kind: 'probe', probe: found };
-  return { kind: 'wrapped', wrapping: 'text', delimiter: shape.delimiter };
+  return isWrapped ? { wrapping: 'text', delimiter: shape.delimiter } : undefined;
 }
 
-/** Detects the format of the file, or its wrapping. @throws ERR_DATA if it is empty, unreadable or has a wrong header */
-export function probe(task: ProbeTask): ResultOf<ProbeTask> {
-  const { path } = task;
+type Examined = Probe & { readonly layout?: Layout };
+
+/** The format of a file, with its layout if it has one; or its wrapping. */
+export function examineFile(task: ProbeTask): Examined | Wrapped {
+  const { path, format } = task;
   const bytes = imageBytes(task);
-  if (bytes !== undefined) {
-    return { kind: 'probe', probe: { path, bytes, format: 'images', dataAt: 0, dataLine: 1 } };
-  }
+  if (bytes !== undefined) return { path, bytes, format: 'images', dataAt: 0, dataLine: 1 };
   for (const wanted of HEAD_BYTES) {
     const head = readHead(task, wanted);
     if (head.text.length === 0) {
       throw errorAt(path, 1, 1, 'the file has no data', 'the end of the file');
     }
     const wrapping = wrappingOf(head, task);
-    if (wrapping !== undefined) return { kind: 'wrapped', wrapping };
+    if (wrapping !== undefined) return { wrapping };
     const isLast = head.whole || wanted === HEAD_BYTES.at(-1);
-    const found = formatOf(head, task) ?? (isLast ? lastResort(head, task) : undefined);
+    const found =
+      (format === undefined ? detect(head, task) : { format }) ??
+      (isLast ? lastResort(head, task) : undefined);
     const shape = found === undefined ? null : shapedBy(head, found, task);
     if (found !== undefined && shape !== null) {
-      return settled({ path, bytes: head.bytes, ...found, ...shape }, head, task);
+      const whole: Examined = { path, bytes: head.bytes, ...found, ...shape };
+      return whole.layout ? whole : (quotedText(whole, head, task) ?? whole);
     }
     if (head.whole) break;
   }
   const rule = `a line has at most ${limits.lineBytesMax} bytes`;
   throw errorAt(path, 1, 1, rule, 'a longer one');
+}
+
+/** Detects the format of the file, or its wrapping. @throws ERR_DATA if it is empty, unreadable or has a wrong header */
+export function probe(task: ProbeTask): ResultOf<ProbeTask> {
+  const found = examineFile(task);
+  if ('wrapping' in found) return { kind: 'wrapped', ...found };
+  if (found.layout === undefined) return { kind: 'probe', probe: found };
+  return { kind: 'wrapped', wrapping: 'layout', probed: task };
 }

@@ -1,14 +1,17 @@
 // A table with a row for each user and a column for each item, as pandas.pivot_table writes it and spreadsheets have
-// it: recognised here, made into lines of ratings by src/data/open/tables/ratings.ts.
+// it: a layer (layout.ts) makes lines of ratings of it.
 //
 //   user,Dune,Emma,Ulysses          item,user,rating…
 //   ann,5,,1
 import { SystemError } from '../../base/errors.ts';
-import type { Pivot } from '../open/task.ts';
 import { isMoment, kindOf, type Rows } from './cells.ts';
 import type { Dialect } from './dialect.ts';
 import type { Head } from './head.ts';
 import { candidates, isVisit, timesFrom } from './roles.ts';
+import type { Layer } from './layout.ts';
+import { errorAt, quoted } from '../parse/codes.ts';
+import { isTotalName } from './below.ts';
+import { upTo } from '../lists.ts';
 
 /**
  * Fewest columns of items, and fewest columns of a table without names: a line of ratings may have a time and other
@@ -84,15 +87,67 @@ function withoutTimes({ names, rows, ...dialect }: Dialect): Dialect & { readonl
   return { ...dialect, columns, names: others(names), rows: rows.map(others), left };
 }
 
+/** Share of the ratings that may be left out because they are no numbers. */
+const wrongMax = 0.01;
+
+type Pivot = {
+  /** Whether the rows are users or items. */
+  readonly side: 'user' | 'item';
+  /** Column with the ids of the rows; −1: the rows are numbered from 1. */
+  readonly id: number;
+  /** First column with ratings. */
+  readonly from: number;
+  readonly names: readonly string[];
+  /** Codes for "not rated", besides blank cells. */
+  readonly unknown: readonly string[];
+};
+
+/** Writes a line for each rating. */
+function unpivot(
+  path: string,
+  { side, id: at, from, names, unknown }: Pivot,
+): Pick<Layer, 'take' | 'end'> {
+  const blank = new Set(unknown.map(Number).filter((code) => !Number.isNaN(code)));
+  const isUnknown = (cell: string) => unknown.includes(cell) || blank.has(Number(cell));
+  // Pivot tables end with totals.
+  const end = names.length - (isTotalName(names.at(-1) ?? '') ? 1 : 0);
+  let [row, ratings, wrong] = [0, 0, 0];
+  let first: SystemError | undefined;
+  return {
+    take(cells, write, line) {
+      row += 1;
+      const id = at < 0 ? String(row) : (cells[at] ?? '');
+      if (isTotalName(id)) return;
+      for (let column = from; column < end; column++) {
+        const [cell = '', item = ''] = [cells[column], names[column]];
+        const kind = kindOf(cell);
+        if (kind === 'missing' || isUnknown(cell)) continue;
+        if (kind === 'number' || kind === 'dressed') {
+          ratings += 1;
+          write(side === 'user' ? [id, item, cell] : [item, id, cell]);
+          continue;
+        }
+        wrong += 1;
+        const rule = `column ${item}: a rating must be a decimal number`;
+        first ??= errorAt(path, line, 1, rule, quoted(cell));
+      }
+    },
+    end() {
+      if (first !== undefined && wrong > wrongMax * (ratings + wrong)) throw first;
+      return first && [`${wrong} cells are left out, the first: ${first.message}`];
+    },
+  };
+}
+
 /**
- * Settings of the table; undefined when lines are ratings. `said`: codes of missing values that the user named, or
+ * The layer for the table; undefined when lines are ratings. `said`: codes of missing values that the user named, or
  * none where zeros do not matter.
  */
 export function ratingsPivot(
   head: Head,
   dialect: Dialect,
   said: readonly string[] | undefined,
-): Pivot | undefined {
+): Layer | undefined {
   const { names, rows, columns, first, left } = withoutTimes(dialect);
   const width = names.length > 0 ? names.length : columns;
   if (first === undefined || rows.length === 0 || width < itemsMin + 1) return undefined;
@@ -116,16 +171,20 @@ export function ratingsPivot(
   const cells = rows.flatMap((row) => row.slice(from));
   const code = said === undefined ? unknownCode(cells) : undefined;
   if (said === undefined && code === undefined) requireClear(head, cells);
+  const items = isNamed
+    ? dialect.names
+    : upTo(width + left).map((i) => String(i + 1 - from - left));
+  const id = areIds || isFirst ? left : -1;
+  const unknown = said ?? (code === undefined ? [] : [code]);
+  const other = side === 'user' ? 'item' : 'user';
+  const layout = `read as a table with a row for each ${side} and a column for each ${other}`;
+  const guess = `${code} is taken for "not rated", --missing-values names another`;
   return {
-    layout: 'pivot',
-    side,
-    id: areIds || isFirst ? left : -1,
-    from: from + left,
-    names: isNamed
-      ? dialect.names
-      : Array.from({ length: width + left }, (_, i) => String(i + 1 - from - left)),
-    unknown: said ?? (code === undefined ? [] : [code]),
-    guessed: code !== undefined,
+    was: 'a table of ratings',
+    names: ['user', 'item', 'rating'],
+    notes: [code === undefined ? layout : `${layout}; ${guess}`],
+    doubt: code !== undefined,
     firstLine: first.number,
+    ...unpivot(head.path, { side, id, from: from + left, names: items, unknown }),
   };
 }

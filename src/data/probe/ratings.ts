@@ -124,12 +124,13 @@ function severalIn(head: Head, { dialect, colons, lines }: Read, task: ProbeTask
   if (colons) return undefined;
   const { delimiter } = dialect;
   const held = heldIn(dialect);
-  if (held !== undefined) return { delimiter, layout: held };
+  if (held !== undefined) return { delimiter, layer: held };
   if (Object.keys(task.roles ?? {}).length > 0) return undefined;
   const unknown = task.unknown ?? (task.counts ? ['0'] : undefined);
   const baskets = findBaskets(lines, dialect, task.delimiter);
-  const { table } = baskets ?? { table: ratingsPivot(head, dialect, unknown) };
-  return table && { delimiter: baskets?.delimiter ?? delimiter, layout: table };
+  if (baskets !== undefined) return baskets;
+  const layer = ratingsPivot(head, dialect, unknown);
+  return layer && { delimiter, layer };
 }
 
 /** The sign that marks comment lines in ratings; '' without any. */
@@ -186,12 +187,8 @@ export function ratingsShape(head: Head, task: ProbeTask) {
     throw dataError(head, undefined, 1, 'the file has no rows', 'the end of the file');
   }
   const read = readLines(found, task);
-  const several = severalIn(head, read, task);
-  if (several !== undefined) {
-    const { delimiter, layout } = several;
-    const wrapped = { wrapping: 'layout', delimiter: delimiter.charCodeAt(0), layout } as const;
-    return { dataAt: head.mark, dataLine: 1, wrapped };
-  }
+  const layout = severalIn(head, read, task);
+  if (layout !== undefined) return { dataAt: head.mark, dataLine: 1, layout };
   const shape = lineShape(head, read, task);
   const { first } = read.dialect;
   if (first !== undefined) return { dataAt: first.at, dataLine: first.number, shape };

@@ -3,11 +3,11 @@
 import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Note } from '../../../src/data/open/task.ts';
 import { failureOf, put, samplesOf, withChunks } from '../../helpers/loading.ts';
 import { assertShares, closeShares, hostAt, loadShares, values } from '../../helpers/shares.ts';
 import { closeHosts, host } from '../../helpers/ways.ts';
 import type { SamplesOptions } from '../../../src/data/load/sample-options.ts';
+import type { Note } from '../../../src/data/tasks.ts';
 
 test.after(async () => {
   await closeHosts();

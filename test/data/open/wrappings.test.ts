@@ -2,12 +2,12 @@
 import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Note } from '../../../src/data/open/task.ts';
 import { encryptedZip, npyOf, workbookOf, zipOf } from '../../helpers/archives.ts';
 import { failureOf, put, samplesOf } from '../../helpers/loading.ts';
 import { assertShares, closeShares, hostAt, loadShares, values } from '../../helpers/shares.ts';
 import { closeHosts, host } from '../../helpers/ways.ts';
 import type { SamplesOptions } from '../../../src/data/load/sample-options.ts';
+import type { Note } from '../../../src/data/tasks.ts';
 
 test.after(async () => {
   await closeHosts();

@@ -1,11 +1,11 @@
 // The encoding of a file: the one that a mark in its first bytes declares, else the named one, else the one detected
 // from all of its text.
 import { readPieces } from '../../parse/stream.ts';
-import type { Note, OpenTask } from '../task.ts';
 import { createSample } from './evidence.ts';
 import { judge, type Judgement } from './judge.ts';
 import { decoderOf, type Decoder } from './pages.ts';
 import { errorAt } from '../../parse/codes.ts';
+import type { Note, OpenTask } from '../../tasks.ts';
 
 export type Encoded = {
   readonly name: string;

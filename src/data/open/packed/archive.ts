@@ -3,10 +3,10 @@ import { SystemError } from '../../../base/errors.ts';
 import { withOutput } from '../output.ts';
 import { refuse, assertBounded } from '../refused.ts';
 import { spreadsheet } from '../signatures.ts';
-import type { Opened, OpenTask } from '../task.ts';
 import { readEntry, readZip, type Entry, type Zip } from './zip.ts';
 import { someOf, sumOf } from '../../lists.ts';
 import type { Bytes } from '../../bytes.ts';
+import type { Opened, OpenTask } from '../../tasks.ts';
 
 /** Documents that are archives, by an entry that all of them have. */
 const documents: readonly (readonly [entry: string, what: string, next: string])[] = [

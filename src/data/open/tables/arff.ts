@@ -9,9 +9,9 @@
 //   {0 4}                        wind speed is 4, play its first value
 import { quoted, errorAt } from '../../parse/codes.ts';
 import { withOutput } from '../output.ts';
-import type { Opened, OpenTask } from '../task.ts';
 import type { Cell } from './cells.ts';
 import { takeLines } from '../rewrite.ts';
+import type { Opened, OpenTask } from '../../tasks.ts';
 
 type Attribute = {
   readonly name: string;

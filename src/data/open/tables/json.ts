@@ -1,9 +1,9 @@
 // Converts a file of JSON records to a table.
 import { withOutput } from '../output.ts';
-import type { Opened, OpenTask } from '../task.ts';
 import { readRecords } from './records.ts';
 import { readPieces } from '../../parse/stream.ts';
 import { rewriteText } from '../rewrite.ts';
+import type { Opened, OpenTask } from '../../tasks.ts';
 
 /** The text in pieces. @throws TypeError where it is not UTF-8: only its beginning was looked at */
 async function* textPieces({ place, control }: OpenTask): AsyncGenerator<string> {

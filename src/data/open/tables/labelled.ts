@@ -4,8 +4,8 @@
 //                                                                 how much sugar,"baking,quick"
 import { withOutput } from '../output.ts';
 import { textColumn } from '../parts.ts';
-import type { Opened, OpenTask } from '../task.ts';
 import { takeLines } from '../rewrite.ts';
+import type { Opened, OpenTask } from '../../tasks.ts';
 
 const LABEL = /(?<=^|[\s,])__label__([^\s,]+)[\s,]*/g;
 

@@ -2,7 +2,6 @@
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import type { FileMetaData, SchemaTree } from 'hyparquet';
 import { withOutput } from '../output.ts';
-import type { Opened, OpenTask } from '../task.ts';
 import { createColumns, type Fill } from './columns.ts';
 import {
   compressors,
@@ -13,6 +12,7 @@ import {
 import { assertShallow, readersOf, type Reader } from './parquet-types.ts';
 import { flatten } from './rows.ts';
 import { readWhole, type Bytes } from '../../bytes.ts';
+import type { Opened, OpenTask } from '../../tasks.ts';
 
 /** Node's own decompressors are faster. */
 const unpackers = {

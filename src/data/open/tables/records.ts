@@ -5,12 +5,12 @@ import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import { quoted, errorAt } from '../../parse/codes.ts';
 import { refuse } from '../refused.ts';
-import type { Note } from '../task.ts';
 import type { Cell } from './cells.ts';
 import { createColumns, type Columns, type Fill } from './columns.ts';
 import { rowsInside, type Inside } from './json-object.ts';
 import { JSON_COMMENTS, movesKeys, readable, withMarks, withoutMarks } from './json-text.ts';
 import { flatten, lastColumnNotes } from './rows.ts';
+import type { Note } from '../../tasks.ts';
 
 /** A text of JSON. Each call of `pieces` starts at the beginning of the text: most texts are read twice. */
 type JsonText = {

@@ -1,8 +1,8 @@
 // Records and lists as rows of a table.
-import type { Note } from '../task.ts';
 import { withoutMarks } from './json-text.ts';
 import type { Cell } from './cells.ts';
 import type { Columns } from './columns.ts';
+import type { Note } from '../../tasks.ts';
 
 const isNumber = (value: unknown) =>
   typeof value === 'number' || typeof value === 'bigint' || value === null;

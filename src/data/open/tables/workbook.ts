@@ -2,8 +2,8 @@
 import { SystemError } from '../../../base/errors.ts';
 import { withOutput } from '../output.ts';
 import { readEntry, type Zip } from '../packed/zip.ts';
-import type { Opened, OpenTask } from '../task.ts';
 import { openBook, openSheet, type Archive, type Sheet } from './book.ts';
+import type { Opened, OpenTask } from '../../tasks.ts';
 
 /** The requested sheet, by name or number, or the first visible one. */
 function chosen(path: string, sheets: readonly Sheet[], wanted: string | undefined): Sheet {
