@@ -138,7 +138,7 @@ function labelColumnOf(input: Input, options: CorpusOptions): Pick<Corpus, 'labe
   const [probe] = input.probes;
   if (probe.format !== 'csv' || probe.isTexts === true) return {};
   const { names, fields: columns } = probe.shape as CsvShape;
-  const { label: at } = documentColumns(probe, options);
+  const { labelField: at } = documentColumns(probe, options);
   return at < 0 ? {} : { labelColumn: { name: names[at] ?? '', at, columns } };
 }
 

@@ -221,16 +221,12 @@ async function loadTriples(loading: Loading): Promise<RawCorpus> {
 async function loadCounts({ session, probes, options, ...loading }: Loading): Promise<RawCorpus> {
   const [{ path, format }] = probes;
   const { names, fields } = shapeOf(probes[0]);
-  const { name, label } = documentColumns(probes[0], options);
+  const found = documentColumns(probes[0], options);
+  const { nameField: name, labelField: label } = found;
   requireSameColumns(probes);
-  const beside = { text: -1, name, label, date: -1, dateForms: 0, counts: true } as const;
+  const beside = { ...found, columns: fields, forms: 0, lenient: 0, counts: true } as const;
   const plans = plansOf(probes, ({ delimiter }) => {
-    return {
-      kind: 'text',
-      table: 0,
-      cut: false,
-      fields: { delimiter, columns: fields, ...beside },
-    };
+    return { kind: 'text', table: 0, cut: false, fields: { delimiter, ...beside } };
   });
   const parsed = await fetchRows(session, await parseFiles(session, plans, 'shared'));
   requireRows(parsed.rows, path);

@@ -6,7 +6,7 @@ import { findColumn, namedColumns } from '../table/find-columns.ts';
 import type { CorpusOptions } from './options.ts';
 
 /** Numbers of columns; −1: there is none. Without a text all other columns are words, and have their counts. */
-type DocumentColumns = Readonly<Record<'text' | 'name' | 'date' | 'label', number>>;
+type DocumentColumns = Readonly<Record<`${'text' | 'name' | 'date' | 'label'}Field`, number>>;
 
 /** The label column of the training data; −1: the file lacks it. */
 function learntLabel({ names, fields }: CsvShape, { label, like }: CorpusOptions): number {
@@ -38,10 +38,10 @@ export function documentColumns(probe: Probe, options: CorpusOptions): DocumentC
     const other = (own: number, beside: number, taken: number) =>
       own >= 0 && own === taken ? beside : own;
     return {
-      text: -1,
-      name: name < 0 ? other(found.name, found.label, label) : name,
-      date: -1,
-      label: label < 0 ? other(found.label, found.name, name) : label,
+      textField: -1,
+      nameField: name < 0 ? other(found.name, found.label, label) : name,
+      dateField: -1,
+      labelField: label < 0 ? other(found.label, found.name, name) : label,
     };
   }
   const named = find(options.textColumn, 'text-column', ['text']);
@@ -53,5 +53,10 @@ export function documentColumns(probe: Probe, options: CorpusOptions): DocumentC
   }
   const name = find(options.nameColumn, 'name-column', ['name', 'title']);
   const date = find(options.dateColumn, 'date-column', ['date', 'year']);
-  return { text, name: name === text ? -1 : name, date, label: labelBy(['label']) };
+  return {
+    textField: text,
+    nameField: name === text ? -1 : name,
+    dateField: date,
+    labelField: labelBy(['label']),
+  };
 }

@@ -31,7 +31,7 @@ const isBlank = (line: string) => /^[ \t\r]*$/.test(line);
 /** The texts of documents: the lines of a file, or a field of those that are rows of a table. */
 function textsBy(probe: Probe, options: CorpusOptions) {
   if (probe.format !== 'csv') return { first: 1, isDocument: () => true, textOf: String };
-  const { text } = documentColumns(probe, options);
+  const { textField: text } = documentColumns(probe, options);
   const by = String.fromCharCode((probe.shape as CsvShape).delimiter);
   return {
     first: probe.dataLine,

@@ -40,7 +40,7 @@ const PASSED = 2048;
 /** Note on a column of texts that was chosen by the length of its cells. */
 function textNotes(probe: Probe, options: CorpusOptions): readonly string[] {
   const { names, fields, doubts } = probe.shape as CsvShape;
-  const { text } = documentColumns(probe, options);
+  const { textField: text } = documentColumns(probe, options);
   const name = names[text] ?? '';
   if (options.textColumn !== undefined || textNames.includes(name.toLowerCase())) return [];
   if (fields === 1) return doubts;
@@ -56,7 +56,7 @@ function passedNotes(
 ): string[] {
   if (probe.format !== 'csv') return [];
   const { names } = probe.shape as CsvShape;
-  const { date, label } = documentColumns(probe, options);
+  const { dateField: date, labelField: label } = documentColumns(probe, options);
   const noteOn = (bit: number, at: number, what: string, option: string) => {
     const name = names[at] ?? String(at);
     const rule = `column "${name}": some cells are ${what}, and these documents have none`;
@@ -94,7 +94,7 @@ function planOf(probe: Probe, { forms, dates, ...reading }: Reading): FilePlan {
   const areDated = options.dateColumn !== undefined || dates !== undefined;
   const lenient = (areDated ? 0 : passed.dates) | (areLabelled(options) ? 0 : passed.labels);
   const found = documentColumns(probe, options);
-  const fields = { delimiter, columns, ...found, dateForms: forms, lenient };
+  const fields = { delimiter, columns, ...found, forms, lenient };
   return { probe, rules: { ...common, fields }, wording: { dates } };
 }
 
@@ -114,9 +114,9 @@ async function readLines(
   const { plans, found } = again.forms === anyForm ? first : await read(again);
   const parsed = await fetchRows(session, found);
   requireRows(parsed.rows, probes[0].path);
-  const has = (field: 'date' | 'name') =>
+  const has = (field: 'dateField' | 'nameField') =>
     plans.every(({ rules }) => rules.kind === 'text' && (rules.fields?.[field] ?? -1) >= 0);
-  const [dated, named] = [has('date'), has('name')];
+  const [dated, named] = [has('dateField'), has('nameField')];
   const known = options.like?.classes;
   const optional = probes[0].format === 'csv' && !areLabelled(options);
   const { isLeftOut = false, ...labelled } = await labelledBlocks(session, parsed, {

@@ -4,7 +4,7 @@
 import { code, type Violation } from '../parse/codes.ts';
 import type { Rules } from '../parse/rules.ts';
 import type { LoaderThread } from '../parse/thread.ts';
-import { controlCell, type Source } from '../tasks.ts';
+import { controlCell, type Source, type ParseTask } from '../tasks.ts';
 import { withoutBackslashes } from './quotes.ts';
 
 /** Bits of a cell; assembly/parse/oddities.ts has the first three, too. */
@@ -47,20 +47,33 @@ function lookClosely(text: Uint8Array): number {
   }
 }
 
+/** True if quoted fields of a text have backslashes before quotes, as in "5\" pipe": to parsers such a quote closes its field. */
+function hasBackslashes(text: Buffer, delimiter: string): boolean {
+  for (let at = text.indexOf('\\"'); at >= 0;) {
+    const next = text.indexOf(10, at);
+    const line = text.toString('latin1', text.lastIndexOf(10, at) + 1, next);
+    if (withoutBackslashes(line, delimiter) !== line) return true;
+    at = text.indexOf('\\"', next);
+  }
+  return false;
+}
+
 /** Notes the oddities of the lines [begin, end), addresses in the shared memory, and ends the load. */
 export function noteOddities(
   thread: LoaderThread,
-  { odd, control }: Source,
+  task: ParseTask,
   begin: number,
   end: number,
 ): void {
-  if (odd === undefined || begin === end || bitsOf(odd) !== 0) return;
-  const { kernels, bytes, scratch } = thread;
-  const seen = kernels.text_oddities(begin, end);
-  const sure = seen & ~oddity.notComposed;
-  const maybe = seen !== sure && sure === 0;
-  // A copy: a decoder takes no shared memory.
-  const found = maybe ? lookClosely(bytes.slice(begin - scratch, end - scratch)) : sure;
+  const { odd, control } = task.source;
+  if (odd === undefined || begin === end) return;
+  const text = thread.bytes.subarray(begin - thread.scratch, end - thread.scratch);
+  const known = bitsOf(odd);
+  const seen = known === 0 ? thread.kernels.text_oddities(begin, end) : 0;
+  let found = seen === oddity.notComposed ? lookClosely(text) : seen & ~oddity.notComposed;
+  const delimiter =
+    known & (oddity.unbroken | oddity.oddQuotes) ? undefined : delimiterOf(task.rules);
+  if (delimiter !== undefined && hasBackslashes(text, delimiter)) found |= oddity.oddQuotes;
   if (found === 0) return;
   note(odd, found);
   Atomics.store(new Int32Array(control), controlCell.cancel, 1);
@@ -76,32 +89,6 @@ function delimiterOf(rules: Rules): string | undefined {
   return fields !== undefined && 'delimiter' in fields
     ? String.fromCharCode(fields.delimiter)
     : undefined;
-}
-
-/**
- * Notes backslashes before quotes inside the quoted fields of the lines [begin, end), as in "5\" pipe", and ends the
- * load: to parsers such a quote closes its field.
- */
-export function noteBackslashes(
-  { bytes, scratch }: LoaderThread,
-  { source: { odd, control }, rules }: { readonly source: Source; readonly rules: Rules },
-  begin: number,
-  end: number,
-): void {
-  const delimiter = delimiterOf(rules);
-  if (odd === undefined || delimiter === undefined) return;
-  if ((bitsOf(odd) & (oddity.unbroken | oddity.oddQuotes)) !== 0) return;
-  const text = bytes.subarray(begin - scratch, end - scratch);
-  for (let at = text.indexOf('\\"'); at >= 0;) {
-    const next = text.indexOf(10, at);
-    const line = text.toString('latin1', text.lastIndexOf(10, at) + 1, next);
-    if (withoutBackslashes(line, delimiter) !== line) {
-      note(odd, oddity.oddQuotes);
-      Atomics.store(new Int32Array(control), controlCell.cancel, 1);
-      return;
-    }
-    at = text.indexOf('\\"', next);
-  }
 }
 
 /**

@@ -3,6 +3,7 @@
 // letters of other scripts, so a text has the same words in a file, in a row and in later files.
 import type { Rules } from './rules.ts';
 import type { LoaderThread } from './thread.ts';
+import type { Lines } from './kernel.ts';
 
 /** A note: texts have such runs. */
 export const CUT = 1 << 20;
@@ -95,23 +96,17 @@ function cutOf(rules: Rules): Cut | undefined {
   const { fields } = rules;
   return fields === undefined
     ? { fields: [] }
-    : { delimiter: fields.delimiter, fields: [fields.text] };
+    : { delimiter: fields.delimiter, fields: [fields.textField] };
 }
 
-export type Lines = { readonly thread: LoaderThread; readonly begin: number; readonly end: number };
-
 /**
- * The lines [begin, end) with blanks between words, behind the text that was read; the output of kernels follows.
+ * The lines with blanks between words, behind the text that was read; the output of kernels follows.
  * Undefined where nothing is to be cut.
  */
-export function cutLines(
-  thread: LoaderThread,
-  rules: Rules,
-  begin: number,
-  end: number,
-): Lines | undefined {
-  const cut = cutOf(rules);
-  if (cut === undefined || begin === end || !mayHaveRuns(thread, begin, end)) return undefined;
+export function cutLines(lines: Lines): Lines | undefined {
+  const { thread, task, begin, end } = lines;
+  const cut = cutOf(task.rules);
+  if (cut === undefined || !mayHaveRuns(thread, begin, end)) return undefined;
   const { bytes, scratch, textEnd } = thread;
   const text = bytes.toString('utf8', begin - scratch, end - scratch);
   if (text.search(RUN) < 0) return undefined;
@@ -128,5 +123,5 @@ export function cutLines(
   bytes[from - 1 - scratch] = 10;
   const size = bytes.write(words, from - scratch);
   const next = Math.ceil((from + size + 16) / 16) * 16;
-  return { thread: { ...thread, textEnd: next }, begin: from, end: from + size };
+  return { ...lines, thread: { ...thread, textEnd: next }, begin: from, end: from + size };
 }

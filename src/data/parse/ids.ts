@@ -5,8 +5,8 @@ import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
 import type { IdsResult, IdsTask } from '../tasks.ts';
 import type { NamedRules } from './rules.ts';
-import type { Lines, Places } from './kernel.ts';
-import { call, outputs, type LoaderThread } from './thread.ts';
+import { runKernel, type Lines, type Output } from './kernel.ts';
+import { outputs, type LoaderThread } from './thread.ts';
 
 /** Cells of a table's head; the kernels know those before `room`. */
 export const idsCell = {
@@ -101,13 +101,12 @@ function merge(
 }
 
 /** The kernel of ratings with any ids. */
-export function runNamed(thread: LoaderThread, rules: NamedRules, lines: Lines): Places {
-  const { kernels, state, u32 } = thread;
-  const { begin: text, end, chunkBytes } = lines;
-  const { user: userField, item: itemField, rating: valueField, time: timeField } = rules;
+export function runNamed(lines: Lines, rules: NamedRules): Output | undefined {
+  const { thread, task, begin, end } = lines;
+  const { kernels, u32 } = thread;
   const place = outputs(thread);
   // A row is 4 bytes at least, and all but the last lie inside the chunk.
-  const rowsMax = Math.min(((end - text) >> 2) + 1, (chunkBytes >> 2) + 2);
+  const rowsMax = Math.min(((end - begin) >> 2) + 1, (task.source.chunkBytes >> 2) + 2);
   const [target, index, value] = [place(rowsMax * 4), place(rowsMax * 4), place(rowsMax * 4)];
   const numbers = place(rowsMax * 4);
   const blockTable = () => {
@@ -119,22 +118,17 @@ export function runNamed(thread: LoaderThread, rules: NamedRules, lines: Lines):
     return table;
   };
   const [users, items] = [blockTable(), blockTable()];
-  const times = timeField < 0 ? 0 : place(rowsMax * 8);
-  const fields = { userField, itemField, valueField, timeField };
-  const out = { users, items, user: target, item: index, value, times };
-  const lenient = Number(rules.lenient);
-  const all = { ...rules, ...fields, ...out, text, end, state, lenient, rowsMax };
-  const answer = call(thread, 'parse_named_ratings', all);
-  if (answer === 0) {
-    const n = u32[state / 4 + 3] ?? 0;
-    const merges = [
-      () => merge(thread, { block: users, table: rules.users }, { n, at: target, numbers }),
-      () => merge(thread, { block: items, table: rules.items }, { n, at: index, numbers }),
-    ];
-    // Half of the threads begin with the items, so that fewer wait.
-    for (const each of thread.number % 2 === 0 ? merges : merges.reverse()) each();
-  }
-  return { answer, target, rowStart: 0, index, value, times };
+  const times = rules.timeField < 0 ? 0 : place(rowsMax * 8);
+  const out = { rowsMax, users, items, user: target, item: index, value, times };
+  const n = runKernel(lines, 'parse_named_ratings', { ...rules, ...out })?.rows;
+  if (n === undefined) return undefined;
+  const merges = [
+    () => merge(thread, { block: users, table: rules.users }, { n, at: target, numbers }),
+    () => merge(thread, { block: items, table: rules.items }, { n, at: index, numbers }),
+  ];
+  // Half of the threads begin with the items, so that fewer wait.
+  for (const each of thread.number % 2 === 0 ? merges : merges.reverse()) each();
+  return { target, index, value, times };
 }
 
 export function enterIds(thread: LoaderThread, task: IdsTask): IdsResult {

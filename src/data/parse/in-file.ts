@@ -34,21 +34,6 @@ export function keepNumbers(
   return to;
 }
 
-/** Copies sparse rows out of scratch to where the load keeps them. */
-export function keepSparse(
-  thread: LoaderThread,
-  task: Pick<ParseTask, 'spill' | 'chunk'>,
-  output: Readonly<Record<'rows' | 'entries' | 'target' | 'rowStart' | 'index' | 'value', number>>,
-) {
-  const { rows, entries, target, rowStart, index, value } = output;
-  return {
-    target: keep(thread, target, rows * 4),
-    rowStart: keep(thread, rowStart, (rows + 1) * 4),
-    index: keepNumbers(thread, task, index, entries * 4),
-    value: keepNumbers(thread, task, value, entries * 4),
-  };
-}
-
 /** Fields of a step that may be places in the file, with their bytes. `to` is written alone. */
 function extentsOf({ arena }: LoaderThread, step: Step): Readonly<Record<string, number>> {
   const { op } = step;

@@ -1,199 +1,194 @@
-// Calls the parse kernel that the task's rules name, with scratch for the largest output of a chunk.
-import { assert } from '../../base/assert.ts';
+// Runs a parse kernel on some lines, and puts its findings in terms of the file: the place of a violation, and the
+// texts of labels.
 import { limits } from '../../base/limits.ts';
+import { assert } from '../../base/assert.ts';
+import { code, type Violation } from './codes.ts';
+import { call, LABEL_ENTRIES, LABEL_ENTRY_BYTES, type LoaderThread } from './thread.ts';
+import type { KernelName, NamedArguments } from '../../memory/signatures.ts';
+import type { Labels, ParseResult, ParseTask, Piece } from '../tasks.ts';
+import type { Profile } from './profile.ts';
+import { denseBlock } from '../dataset.ts';
 import { readAddress } from '../../memory/address.ts';
-import type { BagRules, CsvRules, LibsvmRules, Rules, TripleRules } from './rules.ts';
-import type { Labelling } from '../dataset.ts';
-import { code } from './codes.ts';
-import { runNamed } from './ids.ts';
-import { runText } from './text.ts';
-import { call, LABEL_ENTRIES, outputs, type LoaderThread } from './thread.ts';
+import { readerArguments } from '../../memory/reader-arguments.ts';
 
-/** In the order of the csv kernel's `numeric`. */
-const TARGETS = ['texts', 'numbers', 'number-texts'];
-/** In the order of the bag kernel's `head`. */
-const HEADS = ['none', 'label', 'terms'];
-const { classesMax, labelBytesMax, columnsMax, countMax } = limits;
+/** The result of a parse task while it is made. */
+export type Progress = { -readonly [Field in keyof ParseResult]: ParseResult[Field] } & {
+  pieces: Piece[];
+  /** Row of the last entry, where these are in order. */
+  last: number;
+  /** For a table whose columns are judged. */
+  profile?: Profile;
+};
+
+/** The whole lines [begin, end) of a task, addresses in the thread's scratch. */
+export type Lines = {
+  readonly thread: LoaderThread;
+  readonly task: ParseTask;
+  readonly begin: number;
+  readonly end: number;
+  readonly done: Progress;
+};
+
+const LINE_FEED = 10;
+
+/** Findings of the last kernel (assembly/parse/codes.ts). Some places mean another thing for each kernel. */
+export function stateOf({ arena, state }: LoaderThread) {
+  const i32 = (at: number) => arena.i32[(state + at) / 4]!;
+  const [minimum = 0, maximum = 0] = arena.f32.subarray(state / 4 + 14);
+  const ids = { lowest: i32(20), highest: i32(24), lowestItem: i32(36), highestItem: i32(40) };
+  return {
+    at: readAddress(arena, state + 4),
+    lines: i32(8),
+    rows: i32(12),
+    entries: i32(16),
+    dropped: i32(28),
+    field: i32(32),
+    broken: i32(36),
+    bytesOnly: i32(44) !== 0,
+    /** Tokens of words that the vocabulary lacks. */
+    unknown: i32(72),
+    notes: i32(80),
+    /** The first line that was left out. */
+    left: { line: i32(88), code: i32(92) },
+    extent: { ...ids, sum: arena.f64[state / 8 + 6]!, minimum, maximum },
+  };
+}
+
+/** Arguments that `runKernel` passes itself. Booleans reach a kernel as 1 and 0. */
+type Passed = 'text' | 'end' | 'state' | 'thread' | 'labels' | 'labelsMax' | 'labelBytesMax';
+type Given<K extends KernelName> = Record<
+  Exclude<keyof NamedArguments<K>, Passed>,
+  number | boolean
+>;
+
+/**
+ * Runs a kernel on the lines. Returns its findings, or undefined after a violation, which the progress has then.
+ * `takesLabels`: false for a kernel that is to leave the table of labels alone.
+ */
+export function runKernel<K extends keyof typeof readerArguments>(
+  lines: Lines,
+  name: K,
+  given: Given<K>,
+  takesLabels = true,
+) {
+  const { thread, task, begin: text, end, done } = lines;
+  const { state, number } = thread;
+  const { classesMax: labelsMax, labelBytesMax } = limits;
+  thread.kernels.bytes_zero(LABEL_ENTRIES, thread.labels);
+  const labels = takesLabels ? thread.labels : 0;
+  const all: object = {
+    ...given,
+    text,
+    end,
+    state,
+    thread: number,
+    labels,
+    labelsMax,
+    labelBytesMax,
+  };
+  const answer = call(thread, name, all as NamedArguments<K>);
+  const found = stateOf(thread);
+  if (answer === 0) return found;
+  const isFull = answer === code.noRoom;
+  assert(!isFull || 'promised' in task.rules, 'a kernel has room for what a chunk can hold');
+  done.violation = violationOf(lines, {
+    code: isFull ? code.manyEntries : answer,
+    line: found.lines,
+  });
+  return undefined;
+}
+
+/** Counts the lines and the rows that a kernel has read. */
+export function advance({ done }: Lines, { lines, rows }: Record<'lines' | 'rows', number>): void {
+  done.lines += lines;
+  done.rows += rows;
+}
+
+/** The text of some scratch bytes, on one line. */
+export function textAt({ bytes, scratch }: LoaderThread, at: number, length: number): string {
+  return bytes.toString('utf8', at - scratch, at - scratch + length).replaceAll('\n', ' ');
+}
+
+/** 1-based column of an address, in bytes from the start of its line. */
+function columnOf({ thread: { bytes, scratch }, begin }: Lines, at: number): number {
+  const feed = at <= begin ? -1 : bytes.lastIndexOf(LINE_FEED, at - 1 - scratch);
+  return at - scratch - Math.max(feed, begin - scratch - 1);
+}
+
+/** The text that a message shows: up to a delimiter, or the end of the line. */
+function foundAt({ thread: { bytes, scratch }, task: { rules } }: Lines, at: number): string {
+  const [line = ''] = bytes.toString('utf8', at - scratch, at - scratch + 200).split(/\r*\n/, 1);
+  if (line === '') return '';
+  if (rules.kind === 'libsvm' || rules.kind === 'bags') return /^\S*/.exec(line)?.[0] ?? '';
+  if (rules.kind === 'triples') return /^,|^[^\s,]*/.exec(line)?.[0] ?? '';
+  if (line.startsWith('"')) return /^"(?:[^"]|"")*"?/.exec(line)?.[0] ?? line;
+  const separator = 'delimiter' in rules ? rules.delimiter : (rules.fields?.delimiter ?? 10);
+  const delimiter = separator === 32 ? /[ \t]/ : String.fromCharCode(separator);
+  return line.split(delimiter, 1)[0]?.trim() || line.slice(0, 1);
+}
+
+/** The violation whose place the last kernel has noted; its line counts from the first of the lines. */
+export function violationOf(lines: Lines, own: Pick<Violation, 'code' | 'line'>): Violation {
+  const { at, field } = stateOf(lines.thread);
+  const line = lines.done.lines + own.line;
+  return { ...own, line, column: columnOf(lines, at), found: foundAt(lines, at), field };
+}
+
+/** The kernel's label table as texts. */
+export function readLabels(lines: Lines): Labels {
+  const { u32, labels, bytes, scratch } = lines.thread;
+  const keepsQuotes = ['csv', 'libsvm'].includes(lines.task.rules.kind);
+  const count = u32[labels / 4] ?? 0;
+  const places = new Int32Array(2 * count);
+  const texts = Array.from({ length: count }, (_, i) => {
+    const entry = (labels + LABEL_ENTRIES + i * LABEL_ENTRY_BYTES) / 4;
+    const at = u32[entry] ?? 0;
+    const end = at + (u32[entry + 1] ?? 0);
+    places.set([lines.done.lines + (u32[entry + 2] ?? 0), columnOf(lines, at)], 2 * i);
+    const raw = bytes.toString('utf8', at - scratch, end - scratch);
+    return keepsQuotes && raw.startsWith('"') ? raw.slice(1, -1).replaceAll('""', '"').trim() : raw;
+  });
+  return { texts: texts.join('\n'), places };
+}
 
 /** Places of a kernel's output, in scratch. */
-export type Output = {
-  readonly rows: number;
-  readonly entries: number;
-  readonly target: number;
-  readonly rowStart: number;
-  readonly index: number;
-  readonly value: number;
+export type Output = Record<'target' | 'value', number> & {
+  readonly rowStart?: number;
+  readonly index?: number;
   /** Documents of fields: rows × f32, rows × 2 u32. */
   readonly dates?: number;
   readonly names?: number;
   /** Ratings: rows × f64; 0: none. */
   readonly times?: number;
 };
-export type Places = Omit<Output, 'rows' | 'entries'> & { readonly answer: number };
-
-/** Lines [begin, end) of a chunk of `chunkBytes`, and the entries that the file had before them. */
-export type Lines = {
-  readonly begin: number;
-  readonly end: number;
-  readonly chunkBytes: number;
-  readonly before: number;
-  /** Row of the last entry before these lines. */
-  readonly after: number;
-};
-
-export type State = {
-  i32(at: number): number;
-  f32(at: number): number;
-  f64(at: number): number;
-  address(at: number): number;
-};
-
-/** Findings of the last kernel (assembly/parse/codes.ts). */
-export function stateOf(thread: LoaderThread): State {
-  const { arena, state } = thread;
-  return {
-    i32: (at) => arena.i32[(state + at) / 4] ?? 0,
-    f32: (at) => arena.f32[(state + at) / 4] ?? 0,
-    f64: (at) => arena.f64[(state + at) / 8] ?? 0,
-    address: (at) => readAddress(arena, state + at),
-  };
-}
-
-/** In the order of the kernel's `labelling`. */
-const LABELLINGS: readonly Labelling[] = ['class', 'number', 'none'];
-
-/** Arguments that all parse kernels take: the lines, and the reading of their labels. */
-export const textOf = (
-  { state, labels }: LoaderThread,
-  { begin, end }: Pick<Lines, 'begin' | 'end'>,
-) => ({ text: begin, end, state, labels, labelsMax: classesMax, labelBytesMax });
 
 /** Places for sparse rows. */
-export function sparseRows(place: (bytes: number) => number, rowsMax: number, entriesMax: number) {
-  return {
-    rowsMax,
-    entriesMax,
-    target: place(rowsMax * 4),
-    rowStart: place((rowsMax + 1) * 4),
-    index: place(entriesMax * 4),
-    value: place(entriesMax * 4),
-  };
-}
+export const sparseRows = (
+  place: (bytes: number) => number,
+  rowsMax: number,
+  entriesMax: number,
+) => ({
+  rowsMax,
+  entriesMax,
+  target: place(rowsMax * 4),
+  rowStart: place((rowsMax + 1) * 4),
+  index: place(entriesMax * 4),
+  value: place(entriesMax * 4),
+});
 
-function runLibsvm(thread: LoaderThread, rules: LibsvmRules, lines: Lines): Places {
-  const { begin, end, chunkBytes } = lines;
-  const place = outputs(thread);
-  // A row is a digit and a line feed at least, and all but the last lie inside the chunk.
-  const rowsMax = Math.min((end - begin) >> 1, (chunkBytes >> 1) + 1);
-  const rows = sparseRows(place, rowsMax, (end - begin) >> 2);
-  const names = rules.queries ? place(rowsMax * 8) : 0;
-  const answer = call(thread, 'parse_libsvm', {
-    ...textOf(thread, lines),
-    ...rows,
-    base: rules.base,
-    columns: rules.columns,
-    indexMax: columnsMax,
-    labelling: LABELLINGS.indexOf(rules.labels),
-    bare: Number(rules.bare),
-    queries: names,
-  });
-  return { answer, ...rows, names };
-}
-
-function runCsv(thread: LoaderThread, rules: CsvRules, lines: Lines): Places {
-  const { begin, end, chunkBytes, before } = lines;
-  const { fields: columns, stride, promised } = rules;
-  const place = outputs(thread);
-  // Room for all rows that fit into the text, and for an incomplete row, which is refused.
-  const least = 2 * columns;
-  const room = Math.min(Math.floor((end - begin) / least) + 1, Math.floor(chunkBytes / least) + 2);
-  const rowsMax = Math.min(room, promised - before);
-  const target = place(rowsMax * 4);
-  const value = place(rowsMax * stride * 4);
-  const numeric = TARGETS.indexOf(rules.targets);
-  const shape = { ...rules, columns, numeric, rowsMax };
-  let answer = call(thread, 'parse_csv', { ...textOf(thread, lines), ...shape, target, x: value });
-  if (answer === code.noRoom && rowsMax < room) {
-    answer = thread.arena.i32[thread.state / 4] = code.manyEntries;
-  }
-  return { answer, target, rowStart: 0, index: 0, value };
-}
-
-/** Separators, numbered as in assembly/parse/ratings.ts. */
-function separatorOf({ strict, separator }: TripleRules): number {
-  if (strict) return 1;
-  return separator === undefined ? 0 : separator === 'blanks' ? 2 : 3;
-}
-
-function runTriples(thread: LoaderThread, rules: TripleRules, lines: Lines): Places {
-  const { begin, end, chunkBytes, before, after } = lines;
-  const place = outputs(thread);
-  const room = Math.min(((end - begin) >> 2) + 1, (chunkBytes >> 2) + 2);
-  const entriesMax = Math.min(room, rules.promised - before);
-  const size = (rules.mirror === undefined ? 4 : 8) * entriesMax;
-  const [target, index, value] = [place(size), place(size), place(size)];
-  const text = textOf(thread, lines);
-  const answer = call(thread, 'parse_ratings', {
-    ...text,
-    ...rules,
-    separator: separatorOf(rules),
-    countMax: rules.counts ? countMax : 0,
-    after: rules.ordered === undefined ? -1 : Math.max(rules.ordered, after),
-    entriesMax,
-    labels: rules.labels ? text.labels : 0,
-    user: target,
-    item: index,
-    value,
-  });
-  return { answer, target, rowStart: 0, index, value };
-}
-
-function runBags(thread: LoaderThread, rules: BagRules, lines: Lines): Places {
-  const bytes = lines.end - lines.begin;
-  // A row is a line feed at least, and all but the last lie inside the chunk.
-  const rows = sparseRows(outputs(thread), Math.min(bytes, lines.chunkBytes + 1), bytes >> 2);
-  const { least, wordMax } = rules;
-  const answer = call(thread, 'parse_bags', {
-    ...textOf(thread, lines),
-    ...rows,
-    head: HEADS.indexOf(rules.head),
-    least,
-    wordMax,
-    indexMax: columnsMax,
-    countMax,
-  });
-  return { answer, ...rows };
-}
-
-type Run<Kind> = (
-  thread: LoaderThread,
-  rules: Extract<Rules, { readonly kind: Kind }>,
-  lines: Lines,
-) => Places;
-
-/** Parsers by the kind of the rules. Tables have a file of their own, table.ts. */
-const runs = {
-  libsvm: runLibsvm,
-  csv: runCsv,
-  triples: runTriples,
-  named: runNamed,
-  text: runText,
-  bags: runBags,
+/** A block without rows or values. */
+export const emptyPiece: Piece = {
+  ...denseBlock({ rows: 0, target: 0, x: 0 }),
+  kept: false,
+  storage: 'u8',
+  labels: { texts: '', places: new Int32Array(0) },
+  lowest: 0,
+  highest: 0,
+  lowestItem: 0,
+  highestItem: 0,
+  sum: 0,
+  minimum: 0,
+  maximum: 0,
+  names: '',
+  dates: 0,
 };
-type LineRules = Extract<Rules, { readonly kind: keyof typeof runs }>;
-
-export const isLineRules = (rules: Rules): rules is LineRules => rules.kind in runs;
-
-/**
- * Runs the kernel of the task's rules. Returns null after a violation, which the state describes.
- */
-export function runKernel(thread: LoaderThread, rules: Rules, lines: Lines): Output | null {
-  assert(isLineRules(rules), 'tables have kernels of their own');
-  thread.kernels.bytes_zero(LABEL_ENTRIES, thread.labels);
-  const run = runs[rules.kind] as Run<LineRules['kind']>;
-  const { answer, ...places } = run(thread, rules, lines);
-  assert(answer !== code.noRoom, 'a kernel has room for what a chunk can hold');
-  if (answer !== 0) return null;
-  const found = stateOf(thread);
-  return { rows: found.i32(12), entries: found.i32(16), ...places };
-}

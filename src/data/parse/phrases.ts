@@ -2,8 +2,8 @@
 // find words, so that the text keeps its length.
 import { changeFields } from './cut-words.ts';
 import type { TextRules } from './rules.ts';
-import type { LoaderThread } from './thread.ts';
 import { WORD } from './word.ts';
+import type { Lines } from './kernel.ts';
 
 let known: { readonly text: string; readonly pairs: ReadonlySet<string> } | undefined;
 
@@ -31,13 +31,9 @@ export function joinPhrases(text: string, phrases: string): string {
 
 const LINE_FEED = 10;
 
-/** Joins the pairs of the lines [begin, end), in place. */
-export function joinLines(
-  { bytes, scratch }: LoaderThread,
-  { phrases, fields }: TextRules,
-  begin: number,
-  end: number,
-): void {
+/** Joins the pairs of the lines, in place. */
+export function joinLines({ thread, begin, end }: Lines, { phrases, fields }: TextRules): void {
+  const { bytes, scratch } = thread;
   if (phrases === undefined) return;
   const by = String.fromCharCode(fields?.delimiter ?? 0);
   const last = end - scratch;
@@ -46,7 +42,8 @@ export function joinLines(
     const to = found < 0 || found > last ? last : found;
     const line = bytes.toString('utf8', at, to);
     const join = (text: string) => joinPhrases(text, phrases);
-    const joined = fields === undefined ? join(line) : changeFields(line, by, [fields.text], join);
+    const joined =
+      fields === undefined ? join(line) : changeFields(line, by, [fields.textField], join);
     // A line that is not UTF-8 would change its length.
     if (joined !== line && Buffer.byteLength(joined) === to - at) bytes.write(joined, at);
     at = to + 1;

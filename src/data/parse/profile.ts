@@ -3,11 +3,9 @@
 import { joined } from '../../base/joined.ts';
 import { addRecords, FACTS_BYTES, openRecords, othersIn, word } from '../table/facts.ts';
 import type { ChunkProfile, Piece } from '../tasks.ts';
-import { emptyPiece, type Progress } from './progress.ts';
-import { textAt, violationOf } from './findings.ts';
-import { stateOf, textOf } from './kernel.ts';
+import { emptyPiece, textAt, advance, runKernel, type Lines } from './kernel.ts';
 import type { ProfileRules } from './rules.ts';
-import { call, outputs, type LoaderThread } from './thread.ts';
+import { outputs, type LoaderThread } from './thread.ts';
 
 /** Sizes of assembly/parse/profile.ts. */
 const TEXTS_BYTES = 64 + 65_536 * 4;
@@ -28,8 +26,7 @@ export type Profile = {
   readonly facts: Uint8Array;
   /** A sample of the cells that are no numbers, by column. */
   readonly odds: Map<number, string>;
-  readonly texts: string[];
-  readonly places: Int32Array[];
+  readonly told: Pick<ChunkProfile, 'texts' | 'places'>[];
 };
 
 /** Number of chunks that each task of a file reads: more where the columns are many, and their facts large. */
@@ -97,14 +94,9 @@ function shared(bytes: Uint8Array): Uint8Array {
   return copy;
 }
 
-/** Adds the facts of the lines [begin, end) to the facts of the task; false when the task is over. */
-export function profileLines(
-  thread: LoaderThread,
-  rules: ProfileRules,
-  begin: number,
-  end: number,
-  done: Progress,
-): boolean {
+/** Adds the facts of the lines to the facts of the task. */
+export function profileLines(lines: Lines, rules: ProfileRules): void {
+  const { thread, done } = lines;
   const { arena } = thread;
   const { fields: columns } = rules;
   const place = outputs(thread);
@@ -113,43 +105,23 @@ export function profileLines(
   const texts = place(TEXTS_BYTES + TEXTS_MAX * TEXT_BYTES);
   arena.wipe(asTexts, columns);
   for (const field of rules.asTexts) arena.u8[asTexts + field] = 1;
-  const to = { asTexts, facts, texts, textsMax: TEXTS_MAX };
-  const text = textOf(thread, { begin, end });
-  const answer = call(thread, 'table_profile', { ...rules, ...text, ...to, columns });
-  if (answer !== 0) {
-    done.violation = violationOf(thread, begin, done.lines, rules);
-    return false;
-  }
+  const to = { columns, asTexts, facts, texts, textsMax: TEXTS_MAX };
+  const found = runKernel(lines, 'table_profile', { ...rules, ...to });
+  if (found === undefined) return;
   const own = arena.u8.subarray(facts, facts + columns * FACTS_BYTES);
-  const profile = done.profile;
-  if (profile !== undefined) addRecords(openRecords(profile.facts), openRecords(own), done.lines);
-  const { odds, ...kept } = profile ?? {
-    facts: shared(own),
-    odds: new Map<number, string>(),
-    texts: [],
-    places: [],
-  };
-  findOdds(thread, rules, facts, odds);
+  if (done.profile) addRecords(openRecords(done.profile.facts), openRecords(own), done.lines);
+  done.profile ??= { facts: shared(own), odds: new Map(), told: [] };
+  findOdds(thread, rules, facts, done.profile.odds);
   const told = textsOf(thread, facts, texts);
-  if (told.places.length > 0) {
-    kept.texts.push(told.texts);
-    kept.places.push(told.places);
-  }
-  done.profile = { odds, ...kept };
-  const found = stateOf(thread);
-  done.lines += found.i32(8);
-  done.rows += found.i32(12);
-  return true;
+  if (told.places.length > 0) done.profile.told.push(told);
+  advance(lines, found);
 }
 
 /** The facts of a whole task. */
-export function profilePiece({ facts, odds, texts, places }: Profile, rows: number): Piece {
+export function profilePiece({ facts, odds, told }: Profile, rows: number): Piece {
   const odd = [...odds].sort(([one], [other]) => one - other).map(([, text]) => text);
-  const profile = {
-    facts,
-    texts: texts.join('\n'),
-    places: joined(places, Int32Array),
-    odd: odd.join('\n'),
-  };
+  const texts = told.map((own) => own.texts).join('\n');
+  const all = told.map((own) => own.places);
+  const profile = { facts, texts, places: joined(all, Int32Array), odd: odd.join('\n') };
   return { ...emptyPiece, rows, profile };
 }

@@ -55,12 +55,12 @@ export type NamedRules = {
   /** First byte of lines that are comments; 0 for none. */
   readonly comment: number;
   readonly fields: number;
-  readonly user: number;
-  readonly item: number;
+  readonly userField: number;
+  readonly itemField: number;
   /** −1: every rating is 1. */
-  readonly rating: number;
+  readonly valueField: number;
   /** −1: times are not kept. */
-  readonly time: number;
+  readonly timeField: number;
   /** Lines that cannot be read are left out and counted. */
   readonly lenient: boolean;
   /** A table of texts that stand for a rating or for none (table_know), or 0. */
@@ -88,16 +88,16 @@ export type TextRules = {
 export type TextFields = {
   readonly delimiter: number;
   readonly columns: number;
-  readonly text: number;
-  readonly label: number;
-  readonly date: number;
+  readonly textField: number;
+  readonly labelField: number;
+  readonly dateField: number;
+  readonly nameField: number;
   /** Forms that a date may have: bits of assembly/parse/dates.ts. */
-  readonly dateForms: number;
-  readonly name: number;
+  readonly forms: number;
   /** The other fields are counts, a word each. */
   readonly counts?: true;
   /** Bits of `lenient` in assembly/parse/text.ts: dates and labels that count as missing where they are none. */
-  readonly lenient?: number;
+  readonly lenient: number;
 };
 /** Rules for profiling the columns of a table: no values are kept (assembly/parse/profile.ts). */
 export type ProfileRules = {

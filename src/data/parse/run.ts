@@ -1,6 +1,5 @@
 // The tasks of a loader thread, one function each.
-import { assert } from '../../base/assert.ts';
-import { SystemError, toFault } from '../../base/errors.ts';
+import { toFault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type {
   ImagesResult,
@@ -13,54 +12,56 @@ import type {
   RowsTask,
 } from '../tasks.ts';
 import { decodeImages, measureImages } from '../images/thread.ts';
-import { parseLines } from './chunk.ts';
+import { parseLines, violationAt } from './chunk.ts';
 import { CUT, cutLines } from './cut-words.ts';
 import { joinLines } from './phrases.ts';
-import { isLineRules } from './kernel.ts';
-import { profilePiece } from './profile.ts';
-import { nothingYet, resultOf, stopped } from './progress.ts';
-import { openKnown, parseTable } from './table.ts';
+import { profilePiece, profileLines } from './profile.ts';
+import { openKnown, countWords, encodeLines } from './table.ts';
 import { code } from './codes.ts';
 import { probe } from '../probe/probe.ts';
 import { enterIds } from './ids.ts';
 import { openLexicon } from './text.ts';
-import { noteBackslashes } from '../open/oddities.ts';
 import { unreadableText } from '../open/unreadable.ts';
 import { steps } from './steps.ts';
 import { addProgress, isCancelled } from './stream.ts';
 import type { LoaderThread } from './thread.ts';
 import { readChunk } from './window.ts';
 import { withBytes } from '../bytes.ts';
+import type { Lines, Progress } from './kernel.ts';
+import { noteOddities } from '../open/oddities.ts';
+
+function parseAll(given: Lines): void {
+  const { rules } = given.task;
+  if (rules.kind === 'text') joinLines(given, rules);
+  const lines = cutLines(given) ?? given;
+  if (lines !== given) lines.done.notes |= CUT;
+  if (rules.kind === 'table') encodeLines(lines, rules);
+  else if (rules.kind === 'words') countWords(lines, rules);
+  else if (rules.kind === 'profile') profileLines(lines, rules);
+  else parseLines(lines, rules);
+}
 
 function parse(thread: LoaderThread, task: ParseTask): ParseResult {
   const { source, chunk } = task;
-  const done = nothingYet();
-  const parseText = isLineRules(task.rules) ? parseLines : parseTable;
-  const parseAll = (begin: number, end: number): boolean => {
-    if (task.rules.kind === 'text') joinLines(thread, task.rules, begin, end);
-    const cut = cutLines(thread, task.rules, begin, end);
-    if (cut === undefined) return parseText(thread, task, begin, end, done);
-    done.notes |= CUT;
-    return parseText(cut.thread, task, cut.begin, cut.end, done);
-  };
-  const take = (begin: number, end: number, tooLong: boolean): void => {
-    noteBackslashes(thread, task, begin, end);
-    if (isCancelled(source.control)) done.violation = stopped(done);
-    else if (parseAll(begin, end) && tooLong) {
-      const found = `${limits.lineBytesMax} bytes and more`;
-      done.violation = { ...stopped(done), code: code.longLine, found };
-    }
-  };
+  const none = { lines: 0, rows: 0, dropped: 0, broken: 0, mirrored: 0, notes: 0, last: 0 };
+  const done: Progress = { kind: 'parsed', ...none, bytesOnly: true, pieces: [] };
   const { parts = 1 } = source;
   const part = { ...source, chunkBytes: source.chunkBytes / parts };
   withBytes(source.text ?? source.path, (file) => {
     for (let i = chunk * parts; i < (chunk + 1) * parts && done.violation === undefined; i++) {
-      readChunk(thread, file, part, i, take);
+      const read = readChunk(thread, file, part, i);
+      if (read === undefined) continue;
+      const { begin, end, tooLong } = read;
+      noteOddities(thread, task, begin, end);
+      if (isCancelled(source.control)) done.violation = violationAt(done, code.stopped);
+      else if (begin < end) parseAll({ thread, task, begin, end, done });
+      if (!tooLong) continue;
+      done.violation ??= violationAt(done, code.longLine, `${limits.lineBytesMax} bytes and more`);
     }
   });
   addProgress(source.control, source.chunkBytes);
-  if (done.profile !== undefined) done.pieces.push(profilePiece(done.profile, done.rows));
-  return resultOf(done);
+  const { last: _, profile, ...result } = done;
+  return profile === undefined ? result : { ...result, pieces: [profilePiece(profile, done.rows)] };
 }
 
 /** Rows of an idx file, padded with zeros. */
@@ -125,12 +126,9 @@ export async function runLoaderTask(thread: LoaderThread, task: LoaderTask): Pro
   try {
     return await (runs[task.kind] as Run<LoaderTask['kind']>)(thread, task);
   } catch (error) {
-    if (error instanceof SystemError) return { kind: 'failure', ...toFault(error) };
     if (error instanceof Error && 'syscall' in error) {
       return { kind: 'failure', code: 'ERR_DATA', message: unreadableText(pathOf(task), error) };
     }
-    const fault = toFault(error);
-    assert(fault.code !== undefined, 'a fault has a code');
-    return { kind: 'failure', ...fault };
+    return { kind: 'failure', ...toFault(error) };
   }
 }

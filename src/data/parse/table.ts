@@ -1,14 +1,11 @@
 // Parses a chunk of a table on a loader thread: its rows by a plan, or the words of a column.
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
-import type { KnownResult, KnownTask, ParseTask, Tallies, UnreadCells } from '../tasks.ts';
+import type { KnownResult, KnownTask, Tallies, UnreadCells } from '../tasks.ts';
 import type { TableRules, WordsRules } from './rules.ts';
 import { keepBlock } from './chunk.ts';
-import { readLabels, textAt, violationOf } from './findings.ts';
-import { stateOf, textOf } from './kernel.ts';
-import { profileLines } from './profile.ts';
-import type { Progress } from './progress.ts';
-import { call, LABEL_ENTRIES, outputs, type LoaderThread } from './thread.ts';
+import { textAt, advance, runKernel, type Lines } from './kernel.ts';
+import { outputs, type LoaderThread } from './thread.ts';
 
 /** Size of assembly/parse/table.ts. */
 const TALLY_BYTES = 96;
@@ -60,70 +57,36 @@ function roomFor(thread: LoaderThread, rules: TableRules, bytes: number) {
   };
 }
 
-/** Encodes lines from `begin` on, as many as there is room for; returns the place of the next one. */
-function encode(
-  thread: LoaderThread,
-  task: ParseTask & { readonly rules: TableRules },
-  { begin, end, done }: { begin: number; end: number; done: Progress },
-): number {
-  const { rules } = task;
-  const { fields: columns, records, known: table } = rules;
-  const room = roomFor(thread, rules, Math.min(end - begin, 2 * limits.chunkBytes));
-  thread.kernels.bytes_zero(LABEL_ENTRIES, thread.labels);
-  const answer = call(thread, 'table_encode', {
-    ...rules,
-    ...textOf(thread, { begin, end }),
-    ...room,
-    columns,
-    table,
-    thread: thread.number,
-    labelled: Number(rules.labelled),
-    gaps: GAPS.indexOf(rules.gaps),
-    x: room.value,
-  });
-  if (answer !== 0) {
-    done.violation = violationOf(thread, begin, done.lines, rules);
-    return end;
+/** Encodes the lines, in blocks of as many as there is room for. */
+export function encodeLines(all: Lines, rules: TableRules): void {
+  const { thread, end, done } = all;
+  const own = { columns: rules.fields, table: rules.known, gaps: GAPS.indexOf(rules.gaps) };
+  for (let { begin } = all; begin < end;) {
+    const lines = { ...all, begin };
+    const room = roomFor(thread, rules, Math.min(end - begin, 2 * limits.chunkBytes));
+    const found = runKernel(lines, 'table_encode', { ...rules, ...room, ...own, x: room.value });
+    if (found === undefined) return;
+    assert(found.at > begin, 'there is room for a row');
+    done.dropped += found.dropped;
+    done.broken += found.broken;
+    done.bytesOnly &&= found.bytesOnly;
+    const tallies = talliesAt(thread, room.tallies, rules.records, done.lines);
+    if (found.rows > 0 || hasCells(tallies)) {
+      const output = { ...room, names: rules.ids ? room.ids : 0 };
+      done.pieces.push({ ...keepBlock(lines, output, found.rows, found.entries), tallies });
+    }
+    advance(lines, found);
+    begin = found.at;
   }
-  const found = stateOf(thread);
-  const [lines, rows, entries] = [found.i32(8), found.i32(12), found.i32(16)];
-  const next = found.address(4);
-  assert(next > begin, 'there is room for a row');
-  done.dropped += found.i32(28);
-  done.broken += found.i32(36);
-  done.bytesOnly &&= found.i32(44) !== 0;
-  const tallies = talliesAt(thread, room.tallies, records, done.lines);
-  if (rows > 0 || hasCells(tallies)) {
-    const labels = readLabels(thread, begin, done.lines, false);
-    const output = { ...room, rows, entries, names: rules.ids ? room.ids : 0 };
-    done.pieces.push({ ...keepBlock(thread, task, output, done, labels), tallies });
-  }
-  done.lines += lines;
-  done.rows += rows;
-  return next;
 }
 
 /** Counts the words of a column. */
-function countWords(
-  thread: LoaderThread,
-  rules: WordsRules,
-  begin: number,
-  end: number,
-  done: Progress,
-): boolean {
-  const place = outputs(thread);
-  const entriesMax = ((end - begin) >> 1) + 1;
+export function countWords(lines: Lines, rules: WordsRules): void {
+  const place = outputs(lines.thread);
+  const entriesMax = ((lines.end - lines.begin) >> 1) + 1;
   const room = { entriesMax, index: place(entriesMax * 4), counts: place(entriesMax * 4) };
-  const text = { ...textOf(thread, { begin, end }), thread: thread.number };
-  const answer = call(thread, 'table_words', { ...rules, ...text, ...room, column: rules.field });
-  if (answer !== 0) {
-    done.violation = violationOf(thread, begin, done.lines, rules);
-    return false;
-  }
-  const found = stateOf(thread);
-  done.lines += found.i32(8);
-  done.rows += found.i32(12);
-  return true;
+  const found = runKernel(lines, 'table_words', { ...rules, ...room, column: rules.field });
+  if (found !== undefined) advance(lines, found);
 }
 
 /** Puts the texts that a plan knows into a table in the arena. */
@@ -149,25 +112,4 @@ export function openKnown(
     at += text.length;
   }
   return { kind: 'known', table };
-}
-
-/** Reads the lines [begin, end); false when the task is over. */
-export function parseTable(
-  thread: LoaderThread,
-  task: ParseTask,
-  begin: number,
-  end: number,
-  done: Progress,
-): boolean {
-  const { rules } = task;
-  if (rules.kind === 'table') {
-    for (let at = begin; at < end && done.violation === undefined;) {
-      at = encode(thread, { ...task, rules }, { begin: at, end, done });
-    }
-    return done.violation === undefined;
-  }
-  if (begin === end) return true;
-  if (rules.kind === 'words') return countWords(thread, rules, begin, end, done);
-  assert(rules.kind === 'profile', 'lines of a table are profiled, counted or encoded');
-  return profileLines(thread, rules, begin, end, done);
 }

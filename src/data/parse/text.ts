@@ -3,8 +3,8 @@ import { limits } from '../../base/limits.ts';
 import type { LexiconResult, LexiconTask } from '../tasks.ts';
 import type { TextRules } from './rules.ts';
 import { plainText, WORD } from './word.ts';
-import { sparseRows, textOf, type Lines, type Places } from './kernel.ts';
-import { call, outputs, type LoaderThread } from './thread.ts';
+import { sparseRows, runKernel, type Lines, type Output } from './kernel.ts';
+import { outputs, type LoaderThread } from './thread.ts';
 
 const { countMax, lineBytesMax } = limits;
 /** Bytes of a word on average, more than in any language that separates its words. */
@@ -83,31 +83,16 @@ const entriesFor = (bytes: number, chunkBytes: number) =>
   Math.min((bytes >> 1) + 1, (chunkBytes >> 1) + Math.ceil(lineBytesMax / 5) + SHORT_WORDS);
 
 /** The kernel of lines that are documents, or have fields for them. */
-export function runText(thread: LoaderThread, rules: TextRules, lines: Lines): Places {
-  const { begin, end, chunkBytes } = lines;
-  const { table, fields } = rules;
+export function runText(lines: Lines, { table, fields }: TextRules): Output | undefined {
+  const { thread, task, begin, end } = lines;
+  const { chunkBytes } = task.source;
   const place = outputs(thread);
   // A row has at least a byte for each of its fields. All rows but the last lie inside the chunk.
   const rowsMax = Math.floor(Math.min(end - begin, chunkBytes) / (fields?.columns ?? 1)) + 2;
-  const entriesMax =
-    fields?.counts === true ? (end - begin + 1) >> 1 : entriesFor(end - begin, chunkBytes);
-  const rows = sparseRows(place, rowsMax, entriesMax);
-  const text = { ...textOf(thread, lines), ...rows, table, where: whereOf(thread, table) };
-  if (fields === undefined) return { answer: call(thread, 'parse_text', text), ...rows };
-  const [dates, names] = [place(rowsMax * 4), place(rowsMax * 8)];
-  const answer = call(thread, 'parse_documents', {
-    ...text,
-    delimiter: fields.delimiter,
-    columns: fields.columns,
-    textField: fields.text,
-    labelField: fields.label,
-    dateField: fields.date,
-    forms: fields.dateForms,
-    nameField: fields.name,
-    countMax: fields.counts === true ? countMax : 0,
-    lenient: fields.lenient ?? 0,
-    dates,
-    names,
-  });
-  return { answer, ...rows, dates, names };
+  const entriesMax = fields?.counts ? (end - begin + 1) >> 1 : entriesFor(end - begin, chunkBytes);
+  const rows = { ...sparseRows(place, rowsMax, entriesMax), table, where: whereOf(thread, table) };
+  if (fields === undefined) return runKernel(lines, 'parse_text', rows) && rows;
+  const all = { ...rows, dates: place(rowsMax * 4), names: place(rowsMax * 8) };
+  const most = fields.counts ? countMax : 0;
+  return runKernel(lines, 'parse_documents', { ...fields, ...all, countMax: most }) && all;
 }

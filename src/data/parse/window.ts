@@ -5,17 +5,10 @@
 //   chunk k                              └────────── one parse ────────────┘
 import { limits } from '../../base/limits.ts';
 import type { Bytes } from '../bytes.ts';
-import { noteOddities } from '../open/oddities.ts';
 import type { LoaderThread } from './thread.ts';
 import type { Source } from '../tasks.ts';
 
 const LINE_FEED = 10;
-
-/**
- * Takes the whole lines [begin, end), addresses in the shared memory. `tooLong` means that the line
- * behind them exceeds the limit.
- */
-type TakeLines = (begin: number, end: number, tooLong: boolean) => void;
 
 /** The end of a chunk's last line is searched in pieces of this size. */
 const REST_BYTES = 32 * 1024;
@@ -26,28 +19,25 @@ function lastLine(bytes: Buffer, begin: number, end: number): number {
   return Math.max(feed + 1, begin);
 }
 
-/** Reads chunk `chunk` of a text and hands over its lines, if any begin in it. */
-export function readChunk(
-  thread: LoaderThread,
-  file: Bytes,
-  source: Source,
-  chunk: number,
-  take: TakeLines,
-): void {
+/**
+ * Reads chunk `chunk` of a text. Returns its whole lines [begin, end), addresses in the shared memory, if any begin in
+ * it. `tooLong` means that the line behind them exceeds the limit.
+ */
+export function readChunk(thread: LoaderThread, file: Bytes, source: Source, chunk: number) {
   const { bytes, scratch } = thread;
   const base = thread.text - scratch;
   const until = Math.min((chunk + 1) * source.chunkBytes, source.endsAt);
-  if (until <= Math.max(source.dataAt, chunk * source.chunkBytes)) return;
+  if (until <= Math.max(source.dataAt, chunk * source.chunkBytes)) return undefined;
   const atStart = chunk * source.chunkBytes <= source.dataAt;
   const from = atStart ? source.dataAt : chunk * source.chunkBytes - 1;
   let end = base + file.copy(bytes.subarray(base, base + until - from), from);
   let begin = base;
   if (!atStart) {
     const feed = bytes.subarray(0, end).indexOf(LINE_FEED, base);
-    if (feed < 0) return;
+    if (feed < 0) return undefined;
     begin = feed + 1;
   }
-  if (begin >= end) return;
+  if (begin >= end) return undefined;
   const last = lastLine(bytes, begin, end);
   // The rest of the last line lies in the chunks behind.
   while (bytes[end - 1] !== LINE_FEED && end - last <= limits.lineBytesMax) {
@@ -57,7 +47,5 @@ export function readChunk(
     else end = feed < 0 ? end + got : feed + 1;
   }
   const tooLong = end - last > limits.lineBytesMax;
-  const whole = tooLong ? last : end;
-  noteOddities(thread, source, scratch + begin, scratch + whole);
-  take(scratch + begin, scratch + whole, tooLong);
+  return { begin: scratch + begin, end: scratch + (tooLong ? last : end), tooLong };
 }

@@ -1,0 +1,93 @@
+// Parsers of lines: each calls its kernel with scratch for the largest output of a chunk, and returns the places of the
+// output; undefined after a violation.
+import { limits } from '../../base/limits.ts';
+import { runKernel, sparseRows, type Lines, type Output } from './kernel.ts';
+import type { BagRules, CsvRules, LibsvmRules, Rules, TripleRules } from './rules.ts';
+import type { Labelling } from '../dataset.ts';
+import { outputs } from './thread.ts';
+import { runNamed } from './ids.ts';
+import { runText } from './text.ts';
+
+const { columnsMax: indexMax, countMax } = limits;
+
+/** In the order of the kernels' `labelling`, `numeric` and `head`. */
+const LABELLINGS: readonly Labelling[] = ['class', 'number', 'none'];
+const TARGETS = ['texts', 'numbers', 'number-texts'];
+const HEADS = ['none', 'label', 'terms'];
+
+function runLibsvm(lines: Lines, rules: LibsvmRules) {
+  const bytes = lines.end - lines.begin;
+  const place = outputs(lines.thread);
+  // A row is a digit and a line feed at least, and all but the last lie inside the chunk.
+  const rowsMax = Math.min(bytes >> 1, (lines.task.source.chunkBytes >> 1) + 1);
+  const rows = sparseRows(place, rowsMax, bytes >> 2);
+  const names = rules.queries ? place(rowsMax * 8) : 0;
+  const own = { indexMax, labelling: LABELLINGS.indexOf(rules.labels), queries: names };
+  return runKernel(lines, 'parse_libsvm', { ...rules, ...rows, ...own }) && { ...rows, names };
+}
+
+/** Entries that the size line of the file promises, and that the task has not read yet. */
+const stillPromised = ({ done }: Lines, { promised }: CsvRules | TripleRules) =>
+  promised - (done.rows - done.mirrored);
+
+function runCsv(lines: Lines, rules: CsvRules) {
+  const { thread, task, begin, end } = lines;
+  const place = outputs(thread);
+  // Room for all rows that fit into the text, and for an incomplete row, which is refused.
+  const rowsIn = (bytes: number) => Math.floor(bytes / (2 * rules.fields));
+  const room = Math.min(rowsIn(end - begin) + 1, rowsIn(task.source.chunkBytes) + 2);
+  const rowsMax = Math.min(room, stillPromised(lines, rules));
+  const [target, x] = [place(rowsMax * 4), place(rowsMax * rules.stride * 4)];
+  const own = {
+    columns: rules.fields,
+    numeric: TARGETS.indexOf(rules.targets),
+    rowsMax,
+    target,
+    x,
+  };
+  return runKernel(lines, 'parse_csv', { ...rules, ...own }) && { target, value: x };
+}
+
+/** Separators, numbered as in assembly/parse/ratings.ts. */
+function separatorOf({ strict, separator }: TripleRules): number {
+  if (strict) return 1;
+  return separator === undefined ? 0 : separator === 'blanks' ? 2 : 3;
+}
+
+function runTriples(lines: Lines, rules: TripleRules) {
+  const { thread, task, begin, end, done } = lines;
+  const place = outputs(thread);
+  const room = Math.min(((end - begin) >> 2) + 1, (task.source.chunkBytes >> 2) + 2);
+  const entriesMax = Math.min(room, stillPromised(lines, rules));
+  const size = (rules.mirror === undefined ? 4 : 8) * entriesMax;
+  const [user, item, value] = [place(size), place(size), place(size)];
+  const after = rules.ordered === undefined ? -1 : Math.max(rules.ordered, done.last);
+  const own = { separator: separatorOf(rules), countMax: rules.counts ? countMax : 0, after };
+  const all = { ...rules, ...own, entriesMax, user, item, value };
+  return (
+    runKernel(lines, 'parse_ratings', all, rules.labels) && { target: user, index: item, value }
+  );
+}
+
+function runBags(lines: Lines, rules: BagRules) {
+  const bytes = lines.end - lines.begin;
+  // A row is a line feed at least, and all but the last lie inside the chunk.
+  const rowsMax = Math.min(bytes, lines.task.source.chunkBytes + 1);
+  const rows = sparseRows(outputs(lines.thread), rowsMax, bytes >> 2);
+  const own = { head: HEADS.indexOf(rules.head), indexMax, countMax };
+  return runKernel(lines, 'parse_bags', { ...rules, ...rows, ...own }) && rows;
+}
+
+/** Parsers by the kind of the rules. Tables have a file of their own, table.ts. */
+const parsers = {
+  libsvm: runLibsvm,
+  csv: runCsv,
+  triples: runTriples,
+  named: runNamed,
+  text: runText,
+  bags: runBags,
+};
+
+export function runParser(lines: Lines, rules: Rules & { kind: keyof typeof parsers }) {
+  return (parsers[rules.kind] as (lines: Lines, rules: Rules) => Output | undefined)(lines, rules);
+}
