@@ -5,8 +5,7 @@
 //     const best = await model.recommend('alice', { top: 5, exclude: ['Dune'] });
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
-import { mergedNotes, mergePairs, runPairs } from '../data/pairs.ts';
-import type { PairsStep } from '../data/steps.ts';
+import { mergedNotes, mergePairs } from '../data/pairs.ts';
 import type { Metrics, Settings } from '../models/contract/options.ts';
 import { mf } from '../models/factors/mf/model.ts';
 import type { OwnRating, Session, TrainedModel } from '../models/contract/model.ts';
@@ -221,8 +220,9 @@ async function fitMf(params: MfFitOptions, ratings: Ratable): Promise<MfModel> {
     const sides = { users: idsOf(own.users, 'users'), items: idsOf(own.items, 'items') };
     const placed = placeRatings(host.arena, own, sides);
     const way = (options['implicit'] ?? events) === true ? 'sum' : 'mean';
-    const run = (step: PairsStep) => runPairs(host, step);
-    const found = await mergePairs(host.arena, run, placed, way);
+    const mark = host.arena.mark();
+    const found = mergePairs(host, { data: placed, way });
+    host.arena.release(mark);
     const merged = found === 'refused' ? undefined : found.merged;
     if (merged) mergedNotes(merged, way).forEach((note) => session.say?.(note));
     const data = { ...placed, ...merged, ...(events && { areEvents: true }) };

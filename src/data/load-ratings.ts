@@ -18,14 +18,14 @@ import { arePlain, integerPlan, isOfPairs, namedPlans } from './load/rating-plan
 import { withSession, type Host, type Session } from './load/session.ts';
 import { leftOut } from './load/left-out.ts';
 import { completed } from './load/shares.ts';
-import { mergePairs, mergedNotes, type Way } from './pairs.ts';
+import { mergedNotes, type Way } from './pairs.ts';
 import { spanMax } from './probe/ratings.ts';
 import { freeBytes } from './spill/places.ts';
 import { timesFrom } from './probe/roles.ts';
 import type { Format, Probe, RatingsShape } from './probe/shapes.ts';
-import type { PairsStep, Step } from './steps.ts';
 import type { RatingsFacts, RatingsOptions } from './load/rating-options.ts';
 import { leastOf, mostOf, sumOf } from './lists.ts';
+import type { Step } from './tasks.ts';
 
 export type LoadedRatings = Ratings & {
   readonly format: Format;
@@ -232,13 +232,16 @@ async function load(
 ): Promise<LoadedRatings> {
   const { repeated: wanted } = options;
   if (wanted === undefined) return readAll(session, probes, { ...options, timed: false });
-  const { arena, spill } = session;
+  const { arena, spill, control } = session;
   const hasTimes = probes.every(({ shape }) => shape?.kind === 'ratings' && shape.time >= 0);
   const mark = arena.mark();
-  const run = async (step: PairsStep) => (await session.steps([step]))[0] ?? 0;
   const readWith = async (timed: boolean, way: Way | undefined) => {
     const read = await readAll(session, probes, { ...options, timed });
-    const found = await mergePairs(arena, run, read, way, spill?.room);
+    const before = arena.mark();
+    const { users, items, blocks, spill: file, minimum } = read;
+    const data = { users, items, blocks, minimum, ...(file && { spill: file }) };
+    const found = await session.ask({ kind: 'pairs', control, data, way, room: spill?.room });
+    arena.release(before);
     if (found === 'refused') return undefined;
     const { seen, merged } = found;
     if (merged === undefined || way === undefined) return { ...read, seen };

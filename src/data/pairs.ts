@@ -5,11 +5,11 @@
 //
 // So many users are done at once that the arrays for their ratings have room, and are not much larger than caches.
 import type { Range } from '../base/ranges.ts';
-import type { Arena } from '../memory/arena.ts';
+import { allocateCleared, type Arena } from '../memory/arena.ts';
 import type { Kernels } from '../memory/signatures.ts';
-import type { RatingBlock, Ratings } from './dataset.ts';
-import { openRatingReader, triple, type Column } from './rows/rating-reader.ts';
-import type { PairsStep } from './steps.ts';
+import type { Ratings } from './dataset.ts';
+import { triple, ownRatingReader, type Column } from './rows/rating-reader.ts';
+import { mostOf, sumOf } from './lists.ts';
 
 /** In the order of the kernel's `how`. */
 const ways = ['sum', 'mean', 'latest'] as const;
@@ -35,80 +35,121 @@ const callUsers = 4096;
 
 type Tools = { readonly arena: Arena; readonly kernels: Kernels };
 
-/** Runs a step on one thread. `room`: for ratings that lie in a file, readerBytes of them. */
-export function runPairs({ arena, kernels }: Tools, step: PairsStep, room = 0): number {
-  const { users, items, how, from, to, base } = step;
-  const { line, counts, cursors, marks, first, sums, others, facts } = step;
-  const reader = openRatingReader(arena, step, room);
-  const each = (columns: readonly Column[], use: () => void, changes = false) => {
-    for (const [i, block] of step.blocks.entries()) {
-      const count = arena.i32[counts / 4 + i]!;
-      const { user, item, value, time = 0 } = reader.read({ ...block, count }, columns);
-      arena.i32.set([count, user, item, value, time], line / 4);
-      use();
-      if (!changes) continue;
-      const left = arena.i32[line / 4]!;
-      arena.i32[counts / 4 + i] = left;
-      reader.write(block, { count: left, user, item, value, ...(time !== 0 && { time }) });
-    }
-  };
-  switch (step.op) {
-    case 'pairs-count': {
-      kernels.bytes_zero((users + 1) * 4, cursors);
-      kernels.bytes_zero(items * 4, marks);
-      each(['user'], () => kernels.pairs_count(line, cursors));
-      const idle = kernels.i32_count(users, 0, cursors + 4);
-      kernels.pairs_starts(users, cursors);
-      return idle;
-    }
-    case 'pairs-first': {
-      each(['user', 'item'], () => kernels.pairs_place(line, from, to, base, cursors, first));
-      let repeated = 0;
-      for (let user = from; user < to; user += callUsers) {
-        const end = Math.min(to, user + callUsers);
-        repeated += kernels.pairs_mark(user, end, base, cursors, marks, first);
-      }
-      return repeated;
-    }
-    case 'pairs-merge': {
-      const own = [from, to, base, how, cursors, first, sums, others] as const;
-      const asked = ways[how] === 'latest' ? (['time'] as const) : [];
-      kernels.pairs_begin(from, to, base, how, cursors, sums, others);
-      each(['user', 'value', ...asked], () => kernels.pairs_add(line, ...own));
-      kernels.pairs_turn(from, to, base, cursors);
-      // The ratings that are left keep their times, which later users need.
-      each([...triple, ...asked], () => kernels.pairs_keep(line, ...own, step.least), true);
-      return 0;
-    }
-    case 'pairs-idle':
-      return kernels.i32_count(items, 0, marks);
-    case 'pairs-facts':
-      arena.f64[facts / 8] = 0;
-      arena.f32.set([Infinity, -Infinity], facts / 4 + 2);
-      each(['value'], () => kernels.pairs_facts(line, facts));
-      return 0;
-  }
-}
-
 /** The ratings after merging, one for each pair. */
-export type Merged = {
-  readonly blocks: readonly RatingBlock[];
-  readonly count: number;
-  readonly mean: number;
-  readonly minimum: number;
-  readonly maximum: number;
+export type Merged = Pick<Ratings, 'blocks' | 'count' | 'mean' | 'minimum' | 'maximum'> & {
   /** Number of ratings whose pair had one before. */
   readonly repeated: number;
   /** Number of pairs that are left out, as all that was bought has been returned. */
   readonly returned: number;
 };
 
-type Outcome = {
+/** What a thread needs to combine the ratings of each pair. */
+export type Pairs = {
+  readonly data: Pick<Ratings, 'users' | 'items' | 'blocks' | 'spill' | 'minimum'>;
+  /** Undefined: repeated pairs are refused. */
+  readonly way: Way | undefined;
+  /** Bytes that arrays of ratings may take. */
+  readonly room?: number | undefined;
+};
+
+/** The outcome of merging. */
+export type Paired = {
   /** Users and items that have ratings: integer ids have a row each, used or not. */
   readonly seen: Pick<Ratings, 'users' | 'items'>;
   /** Absent where each pair had one rating. */
   readonly merged?: Merged;
 };
+
+/** Passes over the blocks, which kernels find at `line` one after the other. `poll` is called before each. */
+function openPasses({ arena }: Tools, data: Pairs['data'], poll: () => void) {
+  const reader = ownRatingReader(arena, data);
+  const line = arena.allocate(lineBytes);
+  const counts = data.blocks.map(({ count }) => count);
+  const each = (columns: readonly Column[], use: () => void, changes = false) => {
+    for (const [i, block] of data.blocks.entries()) {
+      poll();
+      const {
+        count,
+        user,
+        item,
+        value,
+        time = 0,
+      } = reader.read({ ...block, count: counts[i]! }, columns);
+      arena.i32.set([count, user, item, value, time], line / 4);
+      use();
+      if (!changes) continue;
+      counts[i] = arena.i32[line / 4]!;
+      reader.write(block, { count: counts[i], user, item, value, ...(time !== 0 && { time }) });
+    }
+  };
+  return { line, counts, each };
+}
+
+/**
+ * Combines the ratings of each pair into one, in place (assembly/parse/repeated.ts). The caller releases the memory
+ * that this takes.
+ */
+export function mergePairs(
+  tools: Tools,
+  { data, way, room = Infinity }: Pairs,
+  poll = () => {},
+): Paired | 'refused' {
+  const { arena, kernels } = tools;
+  const { users, items } = data;
+  const { line, counts, each } = openPasses(tools, data, poll);
+  const all = sumOf(counts);
+  const [cursors, marks] = [
+    allocateCleared(arena, (users + 1) * 4),
+    allocateCleared(arena, items * 4),
+  ];
+  each(['user'], () => kernels.pairs_count(line, cursors));
+  const idle = kernels.i32_count(users, 0, cursors + 4);
+  kernels.pairs_starts(users, cursors);
+  const starts = arena.u32.slice(cursors / 4, cursors / 4 + users + 1);
+  const ranges = rangesOf(starts, Math.min(atOnce(all), room / (firstBytes + sumBytes(way))));
+  const most = mostOf(ranges, ({ last, base }) => starts[last]! - base);
+  const first = arena.allocate(most * firstBytes);
+  // Purchases with returns have negative values. Pairs with nothing left are left out.
+  const hasReturns = way === 'sum' && data.minimum < 0;
+  const timed = way === 'latest' ? (['time'] as const) : [];
+  let [repeated, sums, others] = [0, 0, 0];
+  for (const { first: from, last: to, base } of ranges) {
+    each(['user', 'item'], () => kernels.pairs_place(line, from, to, base, cursors, first));
+    const before = repeated;
+    for (let user = from; user < to; user += callUsers) {
+      repeated += kernels.pairs_mark(
+        user,
+        Math.min(to, user + callUsers),
+        base,
+        cursors,
+        marks,
+        first,
+      );
+    }
+    if (repeated === before && !hasReturns) continue;
+    if (way === undefined) return 'refused';
+    sums ||= arena.allocate(most * 8);
+    others ||= way === 'sum' ? 0 : arena.allocate(most * 8);
+    const own = [from, to, base, ways.indexOf(way), cursors, first, sums, others] as const;
+    kernels.pairs_begin(from, to, base, ways.indexOf(way), cursors, sums, others);
+    each(['user', 'value', ...timed], () => kernels.pairs_add(line, ...own));
+    kernels.pairs_turn(from, to, base, cursors);
+    const least = hasReturns ? leastCount : -Infinity;
+    // The ratings that are left keep their times, which later users need.
+    each([...triple, ...timed], () => kernels.pairs_keep(line, ...own, least), true);
+  }
+  const seen = { users: users - idle, items: items - kernels.i32_count(items, 0, marks) };
+  if (sums === 0) return { seen };
+  const facts = allocateCleared(arena, 16);
+  arena.f32.set([Infinity, -Infinity], facts / 4 + 2);
+  each(['value'], () => kernels.pairs_facts(line, facts));
+  const left = data.blocks.map(({ time: _, ...block }, i) => ({ ...block, count: counts[i]! }));
+  const count = sumOf(counts);
+  const [minimum = 0, maximum = 0] = arena.f32.subarray(facts / 4 + 2);
+  const values = { count, mean: arena.f64[facts / 8]! / count, minimum, maximum };
+  const blocks = left.filter((block) => block.count > 0);
+  return { seen, merged: { blocks, ...values, repeated, returned: all - repeated - count } };
+}
 
 /** Users with at most `most` ratings together, or one. `starts`: number of each one's first rating. */
 function rangesOf(starts: Uint32Array, most: number): (Range & { readonly base: number })[] {
@@ -122,104 +163,6 @@ function rangesOf(starts: Uint32Array, most: number): (Range & { readonly base: 
     first = last;
   }
   return ranges;
-}
-
-type Data = Pick<Ratings, 'users' | 'items' | 'blocks' | 'spill' | 'minimum'>;
-
-/** True for purchases with returns, which have negative values. */
-const hasReturns = ({ minimum }: Data, way: Way | undefined) => way === 'sum' && minimum < 0;
-
-/** Tools and arrays that all steps share. Their size does not depend on the number of ratings. */
-function stepFor(arena: Arena, data: Data, way: Way | undefined) {
-  const { users, items, blocks, spill } = data;
-  const counts = arena.allocate(blocks.length * 4);
-  blocks.forEach(({ count }, i) => (arena.i32[counts / 4 + i] = count));
-  return {
-    n: blocks.reduce((sum, { count }) => sum + count, 0),
-    blocks,
-    ...(spill && { spill }),
-    users,
-    items,
-    from: 0,
-    to: users,
-    base: 0,
-    how: way === undefined ? 0 : (ways.indexOf(way) as 0 | 1 | 2),
-    least: hasReturns(data, way) ? leastCount : -Infinity,
-    line: arena.allocate(lineBytes),
-    counts,
-    cursors: arena.allocate((users + 1) * 4),
-    marks: arena.allocate(items * 4),
-    first: 0,
-    sums: 0,
-    others: 0,
-    facts: arena.allocate(16),
-  };
-}
-
-/** The ratings that are left, by the arrays of a step. */
-function leftBy(
-  arena: Arena,
-  { blocks, counts, facts, n }: Omit<PairsStep, 'op'>,
-  repeated: number,
-) {
-  const left = blocks.map(({ time: _, ...block }, i) => {
-    return { ...block, count: arena.i32[counts / 4 + i]! };
-  });
-  const count = left.reduce((sum, block) => sum + block.count, 0);
-  return {
-    blocks: left.filter((block) => block.count > 0),
-    count,
-    mean: arena.f64[facts / 8]! / count,
-    minimum: arena.f32[facts / 4 + 2]!,
-    maximum: arena.f32[facts / 4 + 3]!,
-    repeated,
-    returned: n - repeated - count,
-  };
-}
-
-/**
- * Combines the ratings of each pair into one, in place; refuses repeated pairs if no way is given. `room`: bytes that
- * arrays of ratings may take.
- */
-export async function mergePairs(
-  arena: Arena,
-  run: (step: PairsStep) => number | Promise<number>,
-  data: Data,
-  way: Way | undefined,
-  room = Infinity,
-): Promise<Outcome | 'refused'> {
-  const mark = arena.mark();
-  try {
-    const common = stepFor(arena, data, way);
-    const idle = await run({ ...common, op: 'pairs-count' });
-    const { cursors, users } = common;
-    const starts = arena.u32.slice(cursors / 4, cursors / 4 + users + 1);
-    const fitting = room / (firstBytes + sumBytes(way));
-    const ranges = rangesOf(starts, Math.min(atOnce(common.n), fitting));
-    const most = Math.max(...ranges.map(({ last, base }) => starts[last]! - base));
-    const first = arena.allocate(most * firstBytes);
-    let [repeated, sums, others] = [0, 0, 0];
-    const returns = hasReturns(data, way);
-    for (const { first: from, last: to, base } of ranges) {
-      const step = { ...common, from, to, base, first };
-      const own = await run({ ...step, op: 'pairs-first' });
-      if (own === 0 && !returns) continue;
-      if (way === undefined) return 'refused';
-      if (sums === 0) {
-        sums = arena.allocate(most * 8);
-        others = way === 'sum' ? 0 : arena.allocate(most * 8);
-      }
-      repeated += own;
-      await run({ ...step, op: 'pairs-merge', sums, others });
-    }
-    const items = data.items - (await run({ ...common, op: 'pairs-idle' }));
-    const seen = { users: users - idle, items };
-    if (sums === 0) return { seen };
-    await run({ ...common, op: 'pairs-facts' });
-    return { seen, merged: leftBy(arena, common, repeated) };
-  } finally {
-    arena.release(mark);
-  }
 }
 
 const told: Readonly<Record<Way, string>> = {

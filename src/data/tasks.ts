@@ -16,11 +16,11 @@ import type { ErrorCode } from '../base/errors.ts';
 import type { ImageShape, RatingNames, SampleBlock } from './dataset.ts';
 import type { Violation } from './parse/codes.ts';
 import type { SpillFile } from './spill/places.ts';
-import type { Step } from './steps.ts';
 import type { ByteSource } from './bytes.ts';
 import type { Packing } from '../base/packings.ts';
-
-export type { Step } from './steps.ts';
+import type { NamedArguments } from '../memory/signatures.ts';
+import type { Paired, Pairs } from './pairs.ts';
+import { readerArguments } from '../memory/reader-arguments.ts';
 
 /** Cells of a load's control words, shared with its tasks. */
 export const controlCell = {
@@ -155,8 +155,6 @@ export type Opened = {
   readonly notes: readonly Note[];
 };
 
-export type OpenResult = Opened & { readonly kind: 'opened' };
-
 /** Destination of parsed values. */
 export type Sink =
   | { readonly kind: 'blocks' }
@@ -223,8 +221,6 @@ export type ImagesTask = {
   readonly firstRow: number;
   readonly rows: number;
 };
-/** `x`: place of the rows; 0 if the file ends before them. */
-export type ImagesResult = { readonly kind: 'images'; readonly x: number };
 
 /** Looks at files that may be images. */
 export type MeasureTask = {
@@ -274,7 +270,6 @@ export type KnownTask = {
   readonly to: Int32Array;
   readonly values: Float64Array;
 };
-export type KnownResult = { readonly kind: 'known'; readonly table: number };
 
 /** Puts ids, a line each, into a table that is made for them when `table` is 0. */
 export type IdsTask = {
@@ -286,13 +281,30 @@ export type IdsTask = {
   readonly complete: boolean;
 };
 
+/** Kernels that are a step by themselves: all kernels of readers except the parsers of lines. */
+type StepKernel = Exclude<
+  keyof typeof readerArguments,
+  `parse_${string}` | 'table_profile' | 'table_words' | 'table_encode'
+>;
+
+/** One kernel call over blocks that are already in the arena, with its arguments by name; or a few. */
+export type Step =
+  | { [K in StepKernel]: { readonly op: K } & NamedArguments<K> }[StepKernel]
+  /** Adds up the columns of dense blocks, [rows, x] in pairs, into `stride` × f64. */
+  | ({ readonly op: 'sums'; readonly blocks: readonly number[] } & Readonly<
+      Record<'rows' | 'columns' | 'stride' | 'bytes' | 'sums', number>
+    >);
+
 export type StepsTask = {
   readonly kind: 'steps';
   readonly control: SharedArrayBuffer;
   readonly steps: readonly Step[];
   /** Numbers of rows may lie there: see spill/places.ts. */
-  readonly spill?: SpillFile;
+  readonly spill?: SpillFile | undefined;
 };
+
+/** Makes one rating of those of each user and item. */
+export type PairsTask = Pairs & { readonly kind: 'pairs'; readonly control: SharedArrayBuffer };
 
 /** Cuts counted rows into blocks and turns the counts into cursors. */
 export type RowsTask = {
@@ -310,6 +322,7 @@ export type LoaderTask =
   | MeasureTask
   | DecodeTask
   | StepsTask
+  | PairsTask
   | RowsTask
   | LexiconTask
   | KnownTask
@@ -392,35 +405,6 @@ export type ParseResult = {
   readonly left?: Violation;
   readonly violation?: Violation;
 };
-/** The shape of each file; null for a file that is not an image. */
-export type MeasureResult = {
-  readonly kind: 'measured';
-  readonly shapes: readonly (ImageShape | null)[];
-};
-/** Numbers of the files without a row, with the reasons. */
-export type DecodeResult = {
-  readonly kind: 'decoded';
-  readonly failed: readonly { readonly file: number; readonly why: string }[];
-};
-export type RowsResult = {
-  readonly kind: 'rows';
-  readonly total: number;
-  readonly blocks: readonly {
-    readonly rows: number;
-    readonly first: number;
-    readonly nonzeros: number;
-    readonly rowStart: number;
-  }[];
-};
-export type LexiconResult = { readonly kind: 'lexicon'; readonly table: number };
-/** `entries`: place of the i32 that the lines became. */
-export type IdsResult = {
-  readonly kind: 'ids';
-  readonly table: number;
-  readonly entries: number;
-};
-/** Answers of the steps that have one: find, sort, bags, select, empty and total. */
-export type StepsResult = { readonly kind: 'steps'; readonly answers: readonly number[] };
 /** An error without a place in a text: an unreadable file, full memory. */
 export type Failure = {
   readonly kind: 'failure';
@@ -435,16 +419,22 @@ type Results = {
     | { readonly kind: 'probe'; readonly probe: Probe }
     /** A file that no parser reads before it is opened. */
     | ({ readonly kind: 'wrapped' } & Wrapped);
-  readonly open: OpenResult;
+  readonly open: Opened;
   readonly parse: ParseResult;
-  readonly images: ImagesResult;
-  readonly measure: MeasureResult;
-  readonly decode: DecodeResult;
-  readonly rows: RowsResult;
-  readonly steps: StepsResult;
-  readonly lexicon: LexiconResult;
-  readonly known: KnownResult;
-  readonly ids: IdsResult;
+  /** Place of the rows; 0 if the file ends before them. */
+  readonly images: number;
+  /** The shape of each file; null for a file that is not an image. */
+  readonly measure: readonly (ImageShape | null)[];
+  /** Numbers of the files without a row, with the reasons. */
+  readonly decode: readonly { readonly file: number; readonly why: string }[];
+  readonly rows: readonly Readonly<Record<'rows' | 'first' | 'nonzeros' | 'rowStart', number>>[];
+  /** Answers of the steps; 0 for those without one. */
+  readonly steps: readonly number[];
+  readonly pairs: Paired | 'refused';
+  /** Addresses of the tables. `entries`: place of the i32 that the lines became. */
+  readonly lexicon: number;
+  readonly known: number;
+  readonly ids: { readonly table: number; readonly entries: number };
 };
 
 export type ResultOf<T extends LoaderTask> = Results[T['kind']];

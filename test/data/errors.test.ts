@@ -19,6 +19,7 @@ import {
 } from '../helpers/loading.ts';
 import { longTest, some } from '../helpers/long.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
+import type { ParseResult } from '../../src/data/tasks.ts';
 
 const host = startHost(2);
 test.after(() => host.close());
@@ -80,7 +81,7 @@ test('a violation that is found late still wins over later ones, and ends the lo
     async run(task) {
       started += 1;
       const result = await host.pool.run(task);
-      const first = result.kind === 'parsed' && result.violation?.found === 'late';
+      const first = (result as ParseResult).violation?.found === 'late';
       if (first) await new Promise((resolve) => setTimeout(resolve, 30));
       return result;
     },

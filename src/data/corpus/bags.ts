@@ -143,7 +143,7 @@ async function placeTriples(
       const found = `document ${before} has ${block.nonzeros}`;
       throw new SystemError('ERR_LIMIT', `${probe.path}: ${rule}; found ${found}`);
     }
-    const none = { names: [], dates: 0, labels: null };
+    const none = { names: [], dates: 0 };
     return { ...block, ...none, count, documents: rows, target: target + (before - rows) * 4 };
   });
 }

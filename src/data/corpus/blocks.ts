@@ -3,14 +3,13 @@
 import { SystemError } from '../../base/errors.ts';
 import type { Corpus, CorpusBlock } from '../dataset.ts';
 import { limits } from '../../base/limits.ts';
-import { mergeClasses, unknownLabels } from '../load/classes.ts';
-import type { Labelled, Parsed } from '../load/files.ts';
-import { labelTexts } from '../tasks.ts';
+import { distinctLabels, type Parsed } from '../load/files.ts';
+import type { Step } from '../tasks.ts';
 import type { Session } from '../load/session.ts';
 import { completed, ownBlocks } from '../load/shares.ts';
 import { cutDocuments, type RawRows } from '../rows/cut.ts';
-import type { Step } from '../steps.ts';
 import { sumOf } from '../lists.ts';
+import { classesIn, renumber } from '../load/classes.ts';
 
 /** A block as it was parsed; its places are 0 when it lies on another host. */
 export type RawBlock = RawRows & {
@@ -18,21 +17,12 @@ export type RawBlock = RawRows & {
   readonly names: readonly string[];
   /** documents × f32 years; 0 for none. */
   readonly dates: number;
-  /** Class of each label's number; null if every label has the number of its class. */
-  readonly labels: Int32Array | null;
 };
 
 /** Tokens of a host that can be counted in an i32, if its documents are in memory. */
 const TOKENS_MAX = 2 ** 31 - 1;
 /** Documents that have a word are counted in an i32. */
 const DOCUMENTS_MAX = 2 ** 31 - 1;
-
-/** The answer of `mergeClasses` for documents without classes. */
-const withoutClasses = (pieces: readonly Labelled[]) => ({
-  classes: [],
-  maps: pieces.map(({ labels }) => new Int32Array(labelTexts(labels).length).fill(-1)),
-  unknown: [],
-});
 
 type Labels = {
   readonly known: readonly string[] | undefined;
@@ -43,29 +33,24 @@ type Labels = {
 
 export async function labelledBlocks(
   session: Session,
-  parsed: Parsed,
+  { pieces }: Parsed,
   { known, named, optional = false }: Labels,
 ) {
-  const merged = await mergeClasses(parsed.pieces, known).catch((thrown: unknown) => {
+  const texts = await distinctLabels(pieces).catch((thrown: unknown) => {
     if (!optional) throw thrown;
-    return undefined;
   });
+  const found = texts && classesIn(texts, known);
   // A piece keeps at most `classesMax` values, so a full count may hide more.
-  const isKept = merged && !(optional && merged.classes.length === limits.classesMax);
-  const { classes, maps, unknown } = isKept ? merged : withoutClasses(parsed.pieces);
+  const kept = optional && found?.classes.length === limits.classesMax ? undefined : found;
+  await renumber(session, pieces, kept?.numberOf ?? (() => -1));
   const hasNames = named && session.spill === undefined;
-  const blocks = parsed.pieces.map(({ rows: documents, value: count, ...piece }, i): RawBlock => {
+  const blocks = pieces.map(({ rows: documents, value: count, ...piece }): RawBlock => {
     const { nonzeros, target, rowStart, index, dates } = piece;
     const names = hasNames ? piece.names.split('\n') : [];
-    const labels = maps[i] ?? null;
-    return { documents, nonzeros, target, rowStart, index, count, dates, names, labels };
+    return { documents, nonzeros, target, rowStart, index, count, dates, names };
   });
-  return {
-    blocks,
-    classes,
-    ...(!isKept && { isLeftOut: true }),
-    warnings: unknownLabels(unknown),
-  };
+  const { classes = [], warnings = [] } = kept ?? {};
+  return { blocks, classes, warnings, ...(!kept && { isLeftOut: true }) };
 }
 
 /** The documents of this host, and the number of the first. */
@@ -144,11 +129,6 @@ export async function finishBlocks(
   },
 ): Promise<Pick<Corpus, 'blocks' | 'spill'> & { readonly counts: Counts }> {
   const { spill } = session;
-  await session.steps(
-    blocks.flatMap(({ documents: n, target, labels: map }): Step[] =>
-      map === null ? [] : [{ op: 'remap', n, map, from: target, to: target }],
-    ),
-  );
   const before = sumOf(await tokensOf(session, blocks));
   if (before > TOKENS_MAX && spill === undefined) {
     const rule = `a host holds at most ${TOKENS_MAX} tokens; use more hosts or fewer documents`;

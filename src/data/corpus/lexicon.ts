@@ -69,7 +69,7 @@ export async function openLexicon(
   const stop = (await stopWordsOf(session, stopWords, paths)).filter((word) => !keep.has(word));
   const bytes = probes.reduce((sum, probe) => sum + probe.bytes, 0);
   const given = known.length + stop.length;
-  const { table } = await session.ask({
+  const table = await session.ask({
     kind: 'lexicon',
     threads: session.pool.threads,
     shortest: minLength,

@@ -9,8 +9,7 @@ import { printable } from '../../base/printable.ts';
 import { headOf, type ByteSource } from '../bytes.ts';
 import { denseBlock, plainSamples, type ImageShape, type SampleBlock } from '../dataset.ts';
 import { isNumber } from '../probe/cells.ts';
-import { classesOfNames } from '../load/classes.ts';
-import { breather } from '../load/files.ts';
+import { breather, fewLabels } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
 import { rowsHere } from '../load/shares.ts';
 import { requireStorage } from '../load/text-samples.ts';
@@ -22,6 +21,7 @@ import type { ListedImage } from './table.ts';
 import { chooseShape, describeShapes } from './shape.ts';
 import type { LoadedSamples, SamplesOptions } from '../load/sample-options.ts';
 import { countsOf, someOf } from '../lists.ts';
+import { classesOfSamples } from '../load/classes.ts';
 
 /** `named`: the images that a table names, in place of those in the paths. */
 type ImagesOptions = SamplesOptions & { readonly named?: readonly ListedImage[] };
@@ -56,7 +56,7 @@ async function measure(
     const sources = files.slice(i * count, (i + 1) * count).map((file) => sourceOf(session, file));
     return { kind: 'measure', control, sources, ...how } as const;
   });
-  return (await session.askEach(tasks)).flatMap(({ shapes }) => shapes);
+  return (await session.askEach(tasks)).flat();
 }
 
 /**
@@ -210,7 +210,7 @@ async function decode(session: Session, images: readonly ListedImage[], image: I
   }
   const failed = new Map<number, Failed>();
   for (const [i, result] of (await session.askEach(tasks)).entries()) {
-    for (const { file, why } of result.failed) {
+    for (const { file, why } of result) {
       const number = firsts[i]! + file;
       failed.set(number, { ...images[number]!, why });
     }
@@ -310,7 +310,7 @@ export async function loadImages(
   const { images, rows, x, first, failed } = await readOwn(session, found);
   const left = tellFailed(failed, images.length, all.length);
   const labels = images.map(({ label }) => (isNumeric ? undefined : label));
-  const classes = await classesOfNames(labels, images[0]?.path ?? '', options);
+  const classes = classesOfSamples(await fewLabels(labels, images[0]?.path ?? ''), options);
   const target = arena.allocate(rows.length * 4);
   for (const [i, row] of rows.entries()) {
     if (isNumeric) arena.f32[target / 4 + i] = numberOf(row);

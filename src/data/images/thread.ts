@@ -3,7 +3,7 @@ import { limits } from '../../base/limits.ts';
 import type { ImageShape } from '../dataset.ts';
 import { addProgress, isCancelled } from '../parse/stream.ts';
 import type { LoaderThread } from '../parse/thread.ts';
-import type { DecodeResult, DecodeTask, MeasureResult, MeasureTask } from '../tasks.ts';
+import type { DecodeTask, MeasureTask } from '../tasks.ts';
 import type { Pixels } from './decode.ts';
 import { shapeOfImage } from './header.ts';
 import { headOf, withBytes, type ByteSource, type Bytes } from '../bytes.ts';
@@ -45,7 +45,7 @@ async function brightness(source: ByteSource, shape: ImageShape): Promise<number
   return typeof pixels === 'string' ? 0 : bitsOf(pixels);
 }
 
-export async function measureImages(task: MeasureTask): Promise<MeasureResult> {
+export async function measureImages(task: MeasureTask) {
   const { sources, control, pixels = false } = task;
   const shapes: (ImageShape | null)[] = [];
   for (const source of sources) {
@@ -54,7 +54,7 @@ export async function measureImages(task: MeasureTask): Promise<MeasureResult> {
     if (shape === undefined) shapes.push(null);
     else shapes.push(pixels ? { ...shape, depth: await brightness(source, shape) } : shape);
   }
-  return { kind: 'measured', shapes };
+  return shapes;
 }
 
 /** The reason why an image is too large; undefined when it is not. */
@@ -108,7 +108,7 @@ function scale(thread: LoaderThread, pixels: Pixels, image: ImageShape, to: numb
   kernels.image_floats(count, channels, white, sums, to);
 }
 
-export async function decodeImages(thread: LoaderThread, task: DecodeTask): Promise<DecodeResult> {
+export async function decodeImages(thread: LoaderThread, task: DecodeTask) {
   const { sources, control, image, stride, x } = task;
   const { decodeImage } = await import('./decode.ts');
   const failed: { file: number; why: string }[] = [];
@@ -126,5 +126,5 @@ export async function decodeImages(thread: LoaderThread, task: DecodeTask): Prom
     }
     addProgress(control, bytes.length);
   }
-  return { kind: 'decoded', failed };
+  return failed;
 }

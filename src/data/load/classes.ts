@@ -1,20 +1,79 @@
 // Label texts of all blocks into classes. Each block numbers its own labels in order of appearance;
-// the classes are in a fixed order, so every block gets a map from its numbers to classes.
+// the classes are in a fixed order, so every block gets its numbers replaced by those of the classes.
 import { SystemError } from '../../base/errors.ts';
 import { isNumber } from '../probe/cells.ts';
-import { labelTexts } from '../tasks.ts';
+import { labelTexts, type Step } from '../tasks.ts';
 import { alikeText, groupAlike, foldedLabel, wholeWord } from './alike-labels.ts';
-import { breather, distinctLabels, type Labelled, type Parsed } from './files.ts';
+import { breather, distinctLabels, type Parsed, type PlacedPiece } from './files.ts';
 import type { SamplesOptions } from './sample-options.ts';
 import { someOf } from '../lists.ts';
+import type { Session } from './session.ts';
 
-export type Classes = {
-  readonly classes: readonly string[];
-  /** Per block: class of each label's number, or null if every label has the number of its class. */
-  readonly maps: readonly (Int32Array | null)[];
-  /** Labels that the training data does not have. */
-  readonly unknown: readonly string[];
-};
+/** Finds the classes of labels, or takes those of the training data. `numberOf`: the class of a label; −1 for none. */
+export function classesIn(
+  texts: ReadonlySet<string>,
+  known: readonly string[] | undefined,
+  joinCase = false,
+) {
+  const numeric = areNumbers([...(known ?? texts)]);
+  const own = known?.map((text) => keyOf(text, numeric)) ?? sorted(texts, numeric);
+  const { classes, numbers } = numberClasses(own, joinCase && known === undefined);
+  const unknown: string[] = [];
+  const found = new Map<string | undefined, number>();
+  for (const text of texts) {
+    const key = keyOf(text, numeric);
+    const number = numbers.get(key) ?? (known === undefined ? -1 : similar(text, known));
+    if (number < 0) unknown.push(text);
+    else numbers.set(key, number);
+    found.set(text, number);
+  }
+  const numberOf = (text: string | undefined) => found.get(text) ?? -1;
+  const warnings =
+    unknown.length === 0 ? [] : [`labels that the training data does not have: ${someOf(unknown)}`];
+  return { classes: known ?? classes, numberOf, unknown, warnings };
+}
+
+/** The classes of samples, and warnings of labels that are new, or differ by their spelling alone. */
+export function classesOfSamples(texts: ReadonlySet<string>, { like, table }: SamplesOptions) {
+  const found = classesIn(texts, like?.classes, table?.joinCase);
+  const alike = like === undefined ? alikeText(found.classes) : undefined;
+  return alike === undefined ? found : { ...found, warnings: [alike] };
+}
+
+/** Replaces the numbers that this host's blocks have for their labels by the numbers of classes. */
+export async function renumber(
+  session: Session,
+  pieces: readonly PlacedPiece[],
+  numberOf: (text: string) => number,
+) {
+  const { arena } = session;
+  const mark = arena.mark();
+  const steps: Step[] = [];
+  const breathe = breather();
+  for (const { labels, here, rows: n, target } of pieces) {
+    const numbers = here ? labelTexts(labels).map(numberOf) : [];
+    await breathe(numbers.length);
+    if (numbers.every((to, from) => to === from)) continue;
+    // The cell before the map is for rows without a label, −1.
+    const at = arena.allocate(4 + 4 * numbers.length);
+    arena.i32.set([-1, ...numbers], at / 4);
+    steps.push({ op: 'i32_remap', n, map: at + 4, from: target, to: target });
+  }
+  await session.steps(steps);
+  arena.release(mark);
+}
+
+/** The classes of blocks of samples, whose targets become their numbers. @throws ERR_DATA for too many */
+export async function classesOf(
+  session: Session,
+  pieces: readonly PlacedPiece[],
+  options: SamplesOptions,
+) {
+  if ((options.labels ?? 'class') !== 'class') return { classes: [], warnings: [], unknown: [] };
+  const found = classesOfSamples(await distinctLabels(pieces), options);
+  await renumber(session, pieces, found.numberOf);
+  return found;
+}
 
 /** True if all labels are numbers. 01 is a code, and where 1.1 and 1.10 both occur, they are versions. */
 function areNumbers(labels: readonly string[]): boolean {
@@ -31,10 +90,6 @@ function areNumbers(labels: readonly string[]): boolean {
 /** "+1", "1" and "1.0" are one class when all labels are numbers. */
 function keyOf(text: string, numeric: boolean): string {
   return numeric ? String(Number(text)) : text;
-}
-
-function isIdentity(map: Int32Array): boolean {
-  return map.every((to, from) => to === from);
 }
 
 function sorted(texts: ReadonlySet<string>, numeric: boolean): string[] {
@@ -72,65 +127,6 @@ function numberClasses(labels: readonly string[], joinCase: boolean) {
     classes: named.map(({ text }) => text),
     numbers: new Map(named.flatMap(({ group }, i) => group.map((text) => [text, i] as const))),
   };
-}
-
-export function unknownLabels(unknown: readonly string[]): string[] {
-  if (unknown.length === 0) return [];
-  const some = someOf(unknown);
-  return [`labels that the training data does not have: ${some}`];
-}
-
-/** Finds the classes, or takes the classes of the training data. @throws ERR_DATA for too many */
-export async function mergeClasses(
-  pieces: readonly Labelled[],
-  known: readonly string[] | undefined,
-  joinCase = false,
-): Promise<Classes> {
-  const texts = await distinctLabels(pieces);
-  const numeric = areNumbers([...(known ?? texts)]);
-  const own = known?.map((text) => keyOf(text, numeric)) ?? sorted(texts, numeric);
-  const { classes, numbers } = numberClasses(own, joinCase && known === undefined);
-  const unknown = new Set<string>();
-  const maps: (Int32Array | null)[] = [];
-  const breathe = breather();
-  for (const piece of pieces) {
-    const labels = labelTexts(piece.labels);
-    await breathe(labels.length);
-    const map = Int32Array.from(labels, (text) => {
-      const key = keyOf(text, numeric);
-      const number = numbers.get(key) ?? (known === undefined ? -1 : similar(text, known));
-      if (number < 0) unknown.add(text);
-      else numbers.set(key, number);
-      return number;
-    });
-    maps.push(isIdentity(map) ? null : map);
-  }
-  return { classes: known ?? classes, maps, unknown: [...unknown] };
-}
-
-/** The classes of samples, and warnings of labels that are new, or differ by their spelling alone. */
-export async function classesOfSamples(
-  pieces: readonly Labelled[],
-  { like, table = {} }: SamplesOptions,
-) {
-  const merged = await mergeClasses(pieces, like?.classes, table.joinCase);
-  const alike = like === undefined ? alikeText(merged.classes) : undefined;
-  return { ...merged, warnings: alike === undefined ? unknownLabels(merged.unknown) : [alike] };
-}
-
-/** Classes of labels that are not in the text, like names of folders. `numberOf`: the class of a label; −1 for none. */
-export async function classesOfNames(
-  names: Iterable<string | undefined>,
-  path: string,
-  options: SamplesOptions,
-) {
-  const texts = [...new Set(names)].filter((name) => name !== undefined);
-  const labels = { texts: texts.join('\n'), places: new Int32Array(2 * texts.length) };
-  const pieces = [{ labels, path, firstLine: 1 }];
-  const { classes, maps, warnings } = await classesOfSamples(pieces, options);
-  const numbers = new Map(texts.map((text, i) => [text, maps[0]?.[i] ?? i]));
-  const numberOf = (name: string | undefined) => numbers.get(name ?? '') ?? -1;
-  return { classes, numberOf, warnings };
 }
 
 /**

@@ -8,6 +8,7 @@ import type { TripleRules } from '../parse/rules.ts';
 import { parseFiles, type FilePlan } from './files.ts';
 import type { Session } from './session.ts';
 import { errorAt } from '../parse/codes.ts';
+import { sumOf } from '../lists.ts';
 
 /** Rows of a block have about as many entries as a chunk of text. */
 const BLOCK_ROWS = 1 << 17;
@@ -68,7 +69,8 @@ export async function placeCoordinates(
   const { dropped, results } = await parseFiles(session, [{ ...plan, sink: () => counted }]);
   const blockEntries = Math.max(1024, pool.chunkBytes >> 3);
   const cut = { counts, rows, blockRows: BLOCK_ROWS, blockEntries };
-  const { total, blocks: cuts } = await session.ask({ kind: 'rows', ...cut });
+  const cuts = await session.ask({ kind: 'rows', ...cut });
+  const total = sumOf(cuts, ({ nonzeros }) => nonzeros);
   const to = {
     index: session.allocateNumbers(total * 4),
     value: session.allocateNumbers(total * 4),

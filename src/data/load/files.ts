@@ -53,9 +53,6 @@ export type PlacedPiece = Piece & {
   readonly here: boolean;
 };
 
-/** Facts of a block that the classes are collected from. */
-export type Labelled = Pick<PlacedPiece, 'labels' | 'path' | 'firstLine'>;
-
 export type Parsed = {
   readonly pieces: readonly PlacedPiece[];
   readonly dropped: number;
@@ -297,7 +294,9 @@ export function breather(): (labels: number) => Promise<void> {
 }
 
 /** The label texts of all blocks. @throws ERR_DATA at the first one too many. */
-export async function distinctLabels(pieces: readonly Labelled[]): Promise<Set<string>> {
+export async function distinctLabels(
+  pieces: readonly Pick<PlacedPiece, 'labels' | 'path' | 'firstLine'>[],
+): Promise<Set<string>> {
   const texts = new Set<string>();
   const breathe = breather();
   for (const piece of pieces) {
@@ -312,4 +311,14 @@ export async function distinctLabels(pieces: readonly Labelled[]): Promise<Set<s
     }
   }
   return texts;
+}
+
+/** The distinct labels that are not in a text, like names of folders. @throws ERR_DATA at the first one too many. */
+export function fewLabels(
+  names: readonly (string | undefined)[],
+  path: string,
+): Promise<Set<string>> {
+  const texts = [...new Set(names)].filter((name) => name !== undefined);
+  const labels = { texts: texts.join('\n'), places: new Int32Array(2 * texts.length) };
+  return distinctLabels([{ labels, path, firstLine: 1 }]);
 }

@@ -54,7 +54,7 @@ function placeNumbers({ arena, ...session }: Session, table: number): number {
 }
 
 async function rename(session: Session, columns: readonly IdColumn[], map: number): Promise<void> {
-  await session.steps(columns.map(({ n, at }) => ({ op: 'rename', n, map, x: at })));
+  await session.steps(columns.map(({ n, at }) => ({ op: 'i32_remap', n, map, from: at, to: at })));
 }
 
 /** Replaces entries by their integers minus `base`; −1 for unknown ones. */
@@ -89,7 +89,7 @@ async function numberInOrder(
 ): Promise<void> {
   const { control, spill } = session;
   const steps = columns.map(({ n, at }) => ({ op: 'ids_number', n, table, x: at }) as const);
-  await session.ask({ kind: 'steps', control, steps, ...(spill && { spill }) });
+  await session.ask({ kind: 'steps', control, steps, spill });
 }
 
 /** Turns the entries in `columns`, which are in file order, into numbers. */

@@ -5,13 +5,13 @@ import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { denseBlock, plainSamples, type SampleBlock } from '../dataset.ts';
 import type { IdxShape, Probe } from '../probe/shapes.ts';
-import { classesOfNames } from './classes.ts';
-import { sourceOf } from './files.ts';
+import { sourceOf, fewLabels } from './files.ts';
 import type { Session } from './session.ts';
 import { rowsHere } from './shares.ts';
 import { requireStorage } from './text-samples.ts';
 import type { LoadedSamples, SamplesOptions } from './sample-options.ts';
 import { errorAt } from '../parse/codes.ts';
+import { classesOfSamples } from './classes.ts';
 
 /** A binary file counts as one line; the column is the byte, from 1. */
 function sizeError(probe: Probe, column: number, rule: string, found: string): SystemError {
@@ -93,7 +93,7 @@ async function readImages(session: Session, probe: Probe, rowBytes: number, rows
   const found = await session.askEach(tasks);
   const blocks = (target: number) =>
     tasks.map(({ firstRow, rows: count }, i): SampleBlock => {
-      const { x } = found[i]!;
+      const x = found[i]!;
       if (x === 0) throw sizeError(probe, 1, promised(probe), 'fewer: the file has changed');
       return denseBlock({ rows: count, target: target + firstRow * 4, x });
     });
@@ -121,7 +121,10 @@ async function readLabels(session: Session, probe: Probe, rows: number, options:
   }
   const textOf = (value: number) => String(Number(value.toPrecision(7)));
   const distinct = [...new Set(values)];
-  const { numberOf, ...found } = await classesOfNames(distinct.map(textOf), probe.path, options);
+  const { numberOf, ...found } = classesOfSamples(
+    await fewLabels(distinct.map(textOf), probe.path),
+    options,
+  );
   const numbers = new Map(distinct.map((value) => [value, numberOf(textOf(value))]));
   values.forEach((value, row) => (arena.i32[target / 4 + row] = numbers.get(value)!));
   return { target, ...found };

@@ -11,11 +11,12 @@ import type { CsvRules } from '../parse/rules.ts';
 import type { MtxShape, Probe } from '../probe/shapes.ts';
 import type { Sink, Step } from '../tasks.ts';
 import { entriesBefore, mtxTriples, placeCoordinates } from './coordinates.ts';
-import { parseFiles, type FilePlan, type Parsed } from './files.ts';
+import { parseFiles, type FilePlan } from './files.ts';
 import type { Session } from './session.ts';
 import { ownRows } from './shares.ts';
-import { classesOf, leftOut, requireStorage } from './text-samples.ts';
+import { leftOut, requireStorage } from './text-samples.ts';
 import type { LoadedSamples, SamplesOptions } from './sample-options.ts';
+import { classesOf } from './classes.ts';
 
 /** No class and, as an f32, no number: marks a row that has no label yet. */
 const NO_LABEL = -2;
@@ -119,23 +120,6 @@ async function readArray(
   return { storage, stride, nonzeros: 0, blocks, dropped: (columns - keep) * rows };
 }
 
-function placeLabels(
-  parsed: Parsed,
-  maps: readonly (Int32Array | null)[],
-  rows: number,
-  to: number,
-) {
-  let row = 0;
-  return parsed.pieces.map((piece, i): Step => {
-    const { rows: n, target, value, storage } = piece;
-    const map = maps[i] ?? null;
-    if (storage === 'triples')
-      return { op: 'place', n, base: 1, rows, map, at: target, from: value, to };
-    row += n;
-    return { op: 'remap', n, map, from: target, to: to + (row - n) * 4 };
-  });
-}
-
 /** Labels of a matrix of one column into one run of rows × 4 bytes. */
 async function readLabels(session: Session, probe: Probe, rows: number, options: SamplesOptions) {
   const numeric = options.labels === 'number';
@@ -151,10 +135,20 @@ async function readLabels(session: Session, probe: Probe, rows: number, options:
     plan = { ...triples, rules: { ...triples.rules, labels: !numeric } };
   }
   const parsed = await parseFiles(session, [plan]);
-  const { classes, warnings, maps } = await classesOf(parsed, options);
+  // Entries have their row as the target, and their label as the value.
+  const pieces = parsed.pieces.map((piece) =>
+    piece.storage === 'triples' ? { ...piece, target: piece.value, index: piece.target } : piece,
+  );
+  const { classes, warnings } = await classesOf(session, pieces, options);
   const target = session.arena.allocate(rows * 4);
   await session.steps([{ op: 'i32_fill', n: rows, a: NO_LABEL, x: target }]);
-  await session.steps(placeLabels(parsed, maps, rows, target));
+  let row = 0;
+  const steps = pieces.map(({ rows: n, target: from, index: at, storage }): Step => {
+    if (storage === 'triples')
+      return { op: 'i32_scatter', n, base: 1, rows, map: 0, at, from, to: target };
+    return { op: 'bytes_copy', n: n * 4, from, to: target + ((row += n) - n) * 4 };
+  });
+  await session.steps(steps);
   const [missing = -1] = await session.steps([
     { op: 'i32_find', n: rows, wanted: NO_LABEL, x: target },
   ]);

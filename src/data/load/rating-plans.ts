@@ -5,6 +5,7 @@ import type { Probe, RatingsShape } from '../probe/shapes.ts';
 import type { FilePlan } from './files.ts';
 import type { Session } from './session.ts';
 import type { RatingsOptions } from './rating-options.ts';
+import { knownTask } from '../table/codes.ts';
 
 const anyInteger = 2 ** 31 - 2;
 
@@ -67,10 +68,7 @@ type Timed = RatingsOptions & { readonly timed: boolean };
 /** A table of the texts that a file has in place of ratings; 0: none. */
 async function openMarks(session: Session, { shape }: Probe): Promise<number> {
   if (shape?.kind !== 'ratings' || shape.marks.length === 0) return 0;
-  const texts = shape.marks.map(([text]) => text).join('\n');
-  const values = Float64Array.from(shape.marks, ([, value]) => value);
-  const places = new Int32Array(values.length);
-  return (await session.ask({ kind: 'known', texts, records: places, to: places, values })).table;
+  return session.ask(knownTask(shape.marks.map(([text, value]) => [text, 0, 0, value])));
 }
 
 /** Fields in any order, ids of any kind, whose numbers are those of `tables`. `timed`: keeps the times of ratings. */

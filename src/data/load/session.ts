@@ -1,7 +1,7 @@
 // One load in progress: its control words, its tasks in the pool, and their answers. The main thread only hands out
 // tasks and adds up their small answers.
 import { assert } from '../../base/assert.ts';
-import { fromFault, SystemError, toFault } from '../../base/errors.ts';
+import { fromFault, toFault } from '../../base/errors.ts';
 import { together, type Talk } from '../../base/together.ts';
 import { partitionsFor, soloWorld, type World } from '../../base/world.ts';
 import type { Arena } from '../../memory/arena.ts';
@@ -22,7 +22,9 @@ import {
   type LoaderTask,
   type ResultOf,
   type Step,
+  type ParseResult,
 } from '../tasks.ts';
+import { aborted } from '../parse/stream.ts';
 
 const PROGRESS_MS = 100;
 /** Largest number of attempts to load. Each attempt may find another oddity of the texts, in one file after the other. */
@@ -126,17 +128,13 @@ function groups(steps: readonly Step[]): Step[][] {
   return all;
 }
 
-function aborted(): SystemError {
-  return new SystemError('ERR_ABORTED', 'loading was aborted by its signal');
-}
-
 function throwIfFailed(failure: Failure | undefined, signal: AbortSignal | undefined): void {
   if (signal?.aborted) throw aborted();
   if (failure !== undefined) throw fromFault(failure);
 }
 
-function isFailure(result: { readonly kind: string } | undefined): result is Failure {
-  return result?.kind === 'failure';
+function isFailure(result: unknown): result is Failure {
+  return (result as Partial<Failure>).kind === 'failure';
 }
 
 type Shared = Pick<
@@ -158,9 +156,8 @@ async function runTask<T extends LoaderTask>(
     return { kind: 'failure', ...toFault(error, 'ERR_DATA') };
   }
   const result = await pool.run(task);
-  if ('source' in task && 'violation' in result && result.violation !== undefined) {
-    noteViolation(task.source, result.violation);
-  }
+  const { violation } = result as Partial<ParseResult>;
+  if ('source' in task && violation !== undefined) noteViolation(task.source, violation);
   return result;
 }
 
@@ -219,13 +216,13 @@ function createSession(host: Host, watch: Watch, { openFile, ...shared }: Shared
       return results as readonly ResultOf<T>[];
     },
     async steps(steps) {
-      const tasks = groups(steps).map((group) => ({
+      const tasks = groups(steps).map((own) => ({
         kind: 'steps' as const,
         control,
-        steps: group,
-        ...(spill !== undefined && { spill }),
+        steps: own,
+        spill,
       }));
-      return (await session.askEach(tasks)).flatMap(({ answers }) => answers);
+      return (await session.askEach(tasks)).flat();
     },
   };
   return session;

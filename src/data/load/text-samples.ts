@@ -4,8 +4,8 @@ import { limits } from '../../base/limits.ts';
 import { denseBlock, plainSamples, type Labelling, type SampleBlock } from '../dataset.ts';
 import type { Probe } from '../probe/shapes.ts';
 import type { Step } from '../tasks.ts';
-import { classesOfSamples, numberGroups } from './classes.ts';
-import { parseFiles, requireRows, type Parsed, type PlacedPiece } from './files.ts';
+import { numberGroups, classesOf } from './classes.ts';
+import { parseFiles, requireRows, type PlacedPiece } from './files.ts';
 import { houseRows, type Sampled } from './housing.ts';
 import type { Session } from './session.ts';
 import { fetchRows, ownRows } from './shares.ts';
@@ -27,19 +27,6 @@ export function leftOut(dropped: number, columns: number): string[] {
   if (dropped === 0) return [];
   const what = `${dropped} entries beyond the training data's ${columns} columns were left out`;
   return [what];
-}
-
-/** Classes of the blocks and the steps that renumber their targets. */
-export async function classesOf(parsed: Parsed, options: SamplesOptions) {
-  if (options.labels === 'number' || options.labels === 'none') {
-    return { classes: [], warnings: [], steps: [], maps: [], unknown: [] };
-  }
-  const merged = await classesOfSamples(parsed.pieces, options);
-  const steps = parsed.pieces.flatMap(({ rows: n, target, here }, i): Step[] => {
-    const map = merged.maps[i] ?? null;
-    return map === null || !here ? [] : [{ op: 'remap', n, map, from: target, to: target }];
-  });
-  return { ...merged, steps };
 }
 
 /** Texts for the notes of the libsvm kernel, by bit. */
@@ -104,13 +91,12 @@ export async function loadLibsvm(
   const base = like?.base ?? (pieces.some(({ lowest }) => lowest === 0) ? 0 : 1);
   const highest = mostOf(pieces, (piece) => piece.highest, base - 1);
   const columns = like?.columns ?? highest - base + 1;
-  const merged = await classesOf(parsed, options);
+  const merged = await classesOf(session, pieces, options);
   // Without other information, the kernel took the indices for 1-based.
   const shifts = pieces.filter(isHere).map(({ nonzeros: n, index: x }): Step => {
     return { op: 'i32_shift', n, delta: 1, x };
   });
-  const steps = base === 0 && like === undefined ? [...shifts, ...merged.steps] : merged.steps;
-  await session.steps(steps);
+  if (base === 0 && like === undefined) await session.steps(shifts);
   const blocks = pieces.map(({ rows, nonzeros, target, rowStart, index, value }): SampleBlock => {
     return { rows, nonzeros, target, x: 0, rowStart, index, value };
   });

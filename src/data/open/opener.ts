@@ -2,7 +2,7 @@
 import { isCompressed } from '../../base/packings.ts';
 import { openBytes, type Bytes } from '../bytes.ts';
 import { damageOf } from './refused.ts';
-import type { Opened, OpenResult, OpenTask } from '../tasks.ts';
+import type { Opened, OpenTask } from '../tasks.ts';
 
 /** Opens a file of a binary format. Errors of its decoder mean that the file is damaged. */
 async function openBinary(task: OpenTask, open: (task: OpenTask, file: Bytes) => Promise<Opened>) {
@@ -16,7 +16,7 @@ async function openBinary(task: OpenTask, open: (task: OpenTask, file: Bytes) =>
   }
 }
 
-async function opened(task: OpenTask): Promise<Opened> {
+export async function open(task: OpenTask): Promise<Opened> {
   const { wrapping } = task;
   if (wrapping === 'gzip' || isCompressed(wrapping)) {
     return openBinary(task, (await import('./packed/unpack.ts')).unpack);
@@ -43,8 +43,4 @@ async function opened(task: OpenTask): Promise<Opened> {
     case 'utf-32be':
       return (await import('./rewrite.ts')).rewriteText(task);
   }
-}
-
-export async function open(task: OpenTask): Promise<OpenResult> {
-  return { kind: 'opened', ...(await opened(task)) };
 }

@@ -3,10 +3,10 @@ import { closeSync, openSync, statfsSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
 import { bytesText } from '../../base/format.ts';
-import { isCancelled } from '../parse/stream.ts';
 import { temporaryFailure } from '../written/failure.ts';
 import { lineText, type Cell } from './tables/cells.ts';
 import type { OpenTask } from '../tasks.ts';
+import { goOn } from '../parse/stream.ts';
 
 const PIECE_BYTES = 1024 * 1024;
 /** Share of the free space that one file may take. */
@@ -34,7 +34,7 @@ export async function withOutput<R>(
   let bytes = 0;
   let waiting = '';
   const write = (piece: Uint8Array) => {
-    if (isCancelled(control)) throw new SystemError('ERR_ABORTED', 'loading was aborted');
+    goOn(control);
     bytes += piece.length;
     if (bytes > room) {
       const rule = `${path}: its text needs more than the ${bytesText(room)} that are free`;

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { isCancelled } from '../parse/stream.ts';
+import { isCancelled, aborted } from '../parse/stream.ts';
 import { temporaryFailure } from '../written/failure.ts';
 import type { ScratchFile } from './scratch.ts';
 import type { Note } from '../tasks.ts';
@@ -29,8 +29,6 @@ const isStandardInput = (path: string) => /^(-|\/dev\/(stdin|fd\/0))$/.test(path
 export function isPipe(path: string, found: Stats | undefined): boolean {
   return path === '-' || found?.isFIFO() === true || (isStandardInput(path) && found !== undefined);
 }
-
-const aborted = () => new SystemError('ERR_ABORTED', 'loading was aborted');
 
 /** Waits until a pipe has a writer. Opening it does not block, and reads return the end of the file until then. */
 async function openPipe(path: string, control: SharedArrayBuffer): Promise<Readable> {

@@ -3,7 +3,7 @@
 // entries come in the order in which blocks are done, so ../load/ids.ts numbers them anew.
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
-import type { IdsResult, IdsTask } from '../tasks.ts';
+import type { IdsTask } from '../tasks.ts';
 import type { NamedRules } from './rules.ts';
 import { runKernel, type Lines, type Output } from './kernel.ts';
 import { outputs, type LoaderThread } from './thread.ts';
@@ -131,7 +131,7 @@ export function runNamed(lines: Lines, rules: NamedRules): Output | undefined {
   return { target, index, value, times };
 }
 
-export function enterIds(thread: LoaderThread, task: IdsTask): IdsResult {
+export function enterIds(thread: LoaderThread, task: IdsTask) {
   const { arena, kernels, u32 } = thread;
   const { at, bytes, count } = task.lines;
   const table = task.table === 0 ? open(thread) : task.table;
@@ -139,5 +139,5 @@ export function enterIds(thread: LoaderThread, task: IdsTask): IdsResult {
   reserve(thread, table, count, bytes);
   kernels.ids_lines(at, at + bytes, table, entries);
   if (task.complete) u32[table / 4 + idsCell.complete] = 1;
-  return { kind: 'ids', table, entries };
+  return { table, entries };
 }

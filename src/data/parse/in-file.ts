@@ -1,10 +1,12 @@
-// Numbers of rows in the load's file, on a loader thread: written when they are parsed, and brought into scratch for the
-// steps that follow.
+// Steps (../tasks.ts) on a loader thread, and the numbers of rows in the load's file: these are written when they are
+// parsed, and brought into scratch for each step.
 import { assert } from '../../base/assert.ts';
 import { withSpill, type Extent, type OpenSpill } from '../spill/file.ts';
 import { byteOf, isInFile, takePlace, type SpillFile } from '../spill/places.ts';
-import type { ParseTask, Step } from '../tasks.ts';
-import { keep, type LoaderThread } from './thread.ts';
+import type { ParseTask, Step, StepsTask } from '../tasks.ts';
+import { keep, call, type LoaderThread } from './thread.ts';
+import type { NamedArguments } from '../../memory/signatures.ts';
+import { isCancelled } from './stream.ts';
 
 /** True if this is one of the chunks whose rows stay in memory. */
 const isKept = (chunk: number, share: number): boolean =>
@@ -41,6 +43,7 @@ function extentsOf({ arena }: LoaderThread, step: Step): Readonly<Record<string,
   if (op === 'u8_to_f32_rows') {
     return { from: step.rows * step.fromStride, to: step.rows * step.toStride * 4 };
   }
+  if (op === 'i32_remap') return { from: step.n * 4, to: step.n * 4 };
   if (op === 'table_fill_rows') return { x: step.rows * step.stride * 4 };
   if (op === 'table_fill_entries') return { index: step.n * 4, value: step.n * 4 };
   if (op === 'word_documents') return { index: step.n * 4 };
@@ -52,13 +55,14 @@ function extentsOf({ arena }: LoaderThread, step: Step): Readonly<Record<string,
 /** Steps that change no numbers: these need not be written back. */
 const readers = new Set<Step['op']>(['i32_total', 'i32_count', 'i32_find', 'word_documents']);
 
-/** Does a step by `run`, which needs its numbers in memory. */
-export function runInFile(
-  thread: LoaderThread,
-  spill: SpillFile,
-  step: Step,
-  run: (thread: LoaderThread, step: Step) => number,
-): number {
+/** Does a step whose numbers are in memory; returns its answer, if it has one. */
+const run = (thread: LoaderThread, step: Step): number =>
+  step.op === 'sums'
+    ? addColumns(thread, step)
+    : call(thread, step.op as 'i32_fill', step as NamedArguments<'i32_fill'>);
+
+/** Does a step with its numbers in scratch, as far as they lie in the file. */
+function runInFile(thread: LoaderThread, spill: SpillFile, step: Step): number {
   if (step.op === 'sums') {
     return withSpill(thread.arena, { ...spill, mode: 'read' }, (file) =>
       addColumns(thread, step, file),
@@ -99,7 +103,14 @@ export function addColumns(
     if (x !== place) {
       file!.read({ at: byteOf(place), address: x, bytes: rows * stride * (bytes ? 1 : 4) });
     }
-    kernels.table_sums(rows, stride, bytes ? 1 : 0, x, sums);
+    kernels.table_sums(rows, stride, bytes, x, sums);
   }
   return 0;
+}
+
+export function runSteps(thread: LoaderThread, { steps, control, spill }: StepsTask): number[] {
+  return steps.flatMap((step) => {
+    if (isCancelled(control)) return [];
+    return (spill ? runInFile(thread, spill, step) : run(thread, step)) ?? 0;
+  });
 }

@@ -2,14 +2,13 @@
 import { toFault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type {
-  ImagesResult,
   ImagesTask,
   LoaderResult,
   LoaderTask,
   ParseResult,
   ParseTask,
-  RowsResult,
   RowsTask,
+  ResultOf,
 } from '../tasks.ts';
 import { decodeImages, measureImages } from '../images/thread.ts';
 import { parseLines, violationAt } from './chunk.ts';
@@ -22,13 +21,14 @@ import { probe } from '../probe/probe.ts';
 import { enterIds } from './ids.ts';
 import { openLexicon } from './text.ts';
 import { unreadableText } from '../open/unreadable.ts';
-import { steps } from './steps.ts';
-import { addProgress, isCancelled } from './stream.ts';
+import { addProgress, isCancelled, goOn } from './stream.ts';
 import type { LoaderThread } from './thread.ts';
 import { readChunk } from './window.ts';
 import { withBytes } from '../bytes.ts';
 import type { Lines, Progress } from './kernel.ts';
 import { noteOddities } from '../open/oddities.ts';
+import { mergePairs } from '../pairs.ts';
+import { runSteps } from './in-file.ts';
 
 function parseAll(given: Lines): void {
   const { rules } = given.task;
@@ -65,23 +65,23 @@ function parse(thread: LoaderThread, task: ParseTask): ParseResult {
 }
 
 /** Rows of an idx file, padded with zeros. */
-function images(thread: LoaderThread, task: ImagesTask): ImagesResult {
+function images(thread: LoaderThread, task: ImagesTask): number {
   const { source, floats, rowBytes, stride, firstRow, rows } = task;
   const { arena, kernels, bytes, scratch, text } = thread;
   const [at, length] = [text - scratch, rows * rowBytes];
   const from = source.dataAt + firstRow * rowBytes;
   const got = withBytes(source.path, ({ copy }) => copy(bytes.subarray(at, at + length), from));
-  if (got < length) return { kind: 'images', x: 0 };
+  if (got < length) return 0;
   // Numbers of idx files begin with their highest byte.
   if (floats) bytes.subarray(at, at + length).swap32();
   const x = arena.allocate(rows * stride);
   kernels.u8_rows_pad(rows, rowBytes, stride, text, x);
   addProgress(source.control, length);
-  return { kind: 'images', x };
+  return x;
 }
 
 /** Cuts rows into blocks of about the same number of entries; counts become cursors. */
-function cutRows(thread: LoaderThread, task: RowsTask): RowsResult {
+function cutRows(thread: LoaderThread, task: RowsTask) {
   const { kernels, arena } = thread;
   const blocks = [];
   let first = 0;
@@ -95,22 +95,23 @@ function cutRows(thread: LoaderThread, task: RowsTask): RowsResult {
     first = next;
     row += rows;
   }
-  return { kind: 'rows', total: first, blocks };
+  return blocks;
 }
 
-type Run<Kind extends LoaderTask['kind']> = (
+type Run<Task extends LoaderTask> = (
   thread: LoaderThread,
-  task: Extract<LoaderTask, { readonly kind: Kind }>,
-) => LoaderResult | Promise<LoaderResult>;
+  task: Task,
+) => ResultOf<Task> | Promise<ResultOf<Task>>;
 
-const runs: { readonly [Kind in LoaderTask['kind']]: Run<Kind> } = {
+const runs: { readonly [Task in LoaderTask as Task['kind']]: Run<Task> } = {
   probe: (_, task) => probe(task),
   open: async (_, task) => (await import('../open/opener.ts')).open(task),
   parse,
   images,
   measure: (_, task) => measureImages(task),
   decode: decodeImages,
-  steps,
+  steps: runSteps,
+  pairs: (thread, task) => mergePairs(thread, task, () => goOn(task.control)),
   rows: cutRows,
   ids: enterIds,
   lexicon: openLexicon,
@@ -124,7 +125,7 @@ function pathOf(task: LoaderTask): string {
 /** Runs a task. Errors from outside are returned as answers, because errors lose their code between threads. */
 export async function runLoaderTask(thread: LoaderThread, task: LoaderTask): Promise<LoaderResult> {
   try {
-    return await (runs[task.kind] as Run<LoaderTask['kind']>)(thread, task);
+    return await (runs[task.kind] as Run<LoaderTask>)(thread, task);
   } catch (error) {
     if (error instanceof Error && 'syscall' in error) {
       return { kind: 'failure', code: 'ERR_DATA', message: unreadableText(pathOf(task), error) };

@@ -1,5 +1,6 @@
 // Reads the bytes of a file in pieces, and shares the state of a load with its threads.
 import { createReadStream } from 'node:fs';
+import { SystemError } from '../../base/errors.ts';
 import { controlCell, PROGRESS_CELL, type Source } from '../tasks.ts';
 import { PIECE_BYTES } from '../bytes.ts';
 
@@ -28,4 +29,12 @@ export async function* readPieces(
     // The thread may sleep after this task: its event loop must have nothing left to do.
     await closed;
   }
+}
+
+export const aborted = (): SystemError =>
+  new SystemError('ERR_ABORTED', 'loading was aborted by its signal');
+
+/** @throws ERR_ABORTED if the load is cancelled */
+export function goOn(control: SharedArrayBuffer): void {
+  if (isCancelled(control)) throw aborted();
 }

@@ -1,7 +1,7 @@
 // Parses a chunk of a table on a loader thread: its rows by a plan, or the words of a column.
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
-import type { KnownResult, KnownTask, Tallies, UnreadCells } from '../tasks.ts';
+import type { KnownTask, Tallies, UnreadCells } from '../tasks.ts';
 import type { TableRules, WordsRules } from './rules.ts';
 import { keepBlock } from './chunk.ts';
 import { textAt, advance, runKernel, type Lines } from './kernel.ts';
@@ -90,10 +90,7 @@ export function countWords(lines: Lines, rules: WordsRules): void {
 }
 
 /** Puts the texts that a plan knows into a table in the arena. */
-export function openKnown(
-  thread: Pick<LoaderThread, 'arena' | 'kernels' | 'u32'>,
-  task: KnownTask,
-): KnownResult {
+export function openKnown(thread: LoaderThread, task: KnownTask): number {
   const { arena, kernels, u32 } = thread;
   const { records, to, values } = task;
   const count = records.length;
@@ -111,5 +108,5 @@ export function openKnown(
     kernels.table_know(table, record, at, text.length, column, value);
     at += text.length;
   }
-  return { kind: 'known', table };
+  return table;
 }

@@ -1,6 +1,6 @@
 // Texts on a loader thread: the table of words, and lines that are documents.
 import { limits } from '../../base/limits.ts';
-import type { LexiconResult, LexiconTask } from '../tasks.ts';
+import type { LexiconTask } from '../tasks.ts';
 import type { TextRules } from './rules.ts';
 import { plainText, WORD } from './word.ts';
 import { sparseRows, runKernel, type Lines, type Output } from './kernel.ts';
@@ -40,7 +40,7 @@ function intern(thread: LoaderThread, table: number, words: string): void {
   thread.kernels.words_intern(at, at + text.length, table);
 }
 
-export function openLexicon(thread: LoaderThread, task: LexiconTask): LexiconResult {
+export function openLexicon(thread: LoaderThread, task: LexiconTask): number {
   const { arena, kernels, u32 } = thread;
   const { wordsMax, threads, shortest } = task;
   const table = arena.allocate(HEADER_BYTES);
@@ -71,7 +71,7 @@ export function openLexicon(thread: LoaderThread, task: LexiconTask): LexiconRes
   u32[table / 4 + 10] = u32[table / 4] ?? 0;
   intern(thread, table, task.keep);
   u32[table / 4 + 12] = task.keep === '' ? 0 : 1;
-  return { kind: 'lexicon', table };
+  return table;
 }
 
 function whereOf({ u32, number }: LoaderThread, table: number): number {

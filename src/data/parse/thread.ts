@@ -2,7 +2,6 @@
 //
 //   0         state of the running kernel
 //   4 KiB     label table of the current block
-//   128 KiB   maps: label number → class, at most classesMax × i32
 //   256 KiB   text: one chunk, the rest of its last line, a line feed
 //             output of the kernel, then copied to the arena at its exact size
 import { assert } from '../../base/assert.ts';
@@ -30,7 +29,6 @@ type Ground = Pick<LoaderData, 'memory' | 'module' | 'layout'> & { readonly mete
 
 const KiB = 1024;
 const LABELS_AT = 4 * KiB;
-const MAPS_AT = 128 * KiB;
 const TEXT_AT = 256 * KiB;
 /** Count, 8192 slots and 4096 entries: the layout of assembly/parse/labels.ts. */
 export const LABEL_ENTRIES = 64 + 8192 * 4;
@@ -39,8 +37,7 @@ const WINDOW_BYTES = limits.chunkBytes + limits.lineBytesMax + 64 * KiB;
 
 assert(limits.classesMax <= 4096, 'the label table has a place for every class');
 assert(limits.lineBytesMax >= limits.chunkBytes, 'a line inside a chunk is never too long');
-assert(LABELS_AT + LABEL_ENTRIES + 4096 * LABEL_ENTRY_BYTES < MAPS_AT, 'the label table fits');
-assert(MAPS_AT + limits.classesMax * 4 <= TEXT_AT, 'a map fits');
+assert(LABELS_AT + LABEL_ENTRIES + 4096 * LABEL_ENTRY_BYTES < TEXT_AT, 'the label table fits');
 
 export type LoaderThread = {
   /** Number among the pool's threads, from 0. */
@@ -53,7 +50,6 @@ export type LoaderThread = {
   readonly scratch: number;
   readonly state: number;
   readonly labels: number;
-  readonly maps: number;
   readonly text: number;
   /** First byte that text may not use; output begins here. */
   readonly textEnd: number;
@@ -80,7 +76,6 @@ export function loaderOn({ memory, module, layout, meter }: Ground, number: numb
     scratch,
     state: scratch,
     labels: scratch + LABELS_AT,
-    maps: scratch + MAPS_AT,
     text: scratch + TEXT_AT,
     textEnd: scratch + TEXT_AT + WINDOW_BYTES,
     end: scratch + limits.scratchBytes,

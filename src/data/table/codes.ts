@@ -1,5 +1,5 @@
-// Codes that stand for missing values in any column: 99, -999, refused. The options of a training name them, and
-// the schema keeps them.
+// Texts that kernels know the meaning of, and among them the codes that stand for missing values in any column: 99,
+// -999, refused. The options of a training name the codes, and the schema keeps them.
 import { SystemError } from '../../base/errors.ts';
 import type { KnownTask } from '../tasks.ts';
 
@@ -23,15 +23,20 @@ export function spellingsOf(code: string): readonly string[] {
   return [...new Set([code, ...['', '.0', '.00', ',0', ',00'].map((end) => whole + end)])];
 }
 
-/** Task that marks the codes as missing in every column of a file, for its profile. */
-export function codesTask(fields: number, codes: readonly string[]): KnownTask {
+/** For a record of a plan, a text sets column `to` to a value. */
+export type KnownText = readonly [text: string, record: number, to: number, value: number];
+
+/** Task that puts texts into a table for kernels. */
+export const knownTask = (known: readonly KnownText[]): KnownTask => ({
+  kind: 'known',
+  texts: known.map(([text]) => text).join('\n'),
+  records: Int32Array.from(known, ([, record]) => record),
+  to: Int32Array.from(known, ([, , to]) => to),
+  values: Float64Array.from(known, ([, , , value]) => value),
+});
+
+/** The codes as missing cells of some records. */
+export function knownCodes(records: readonly number[], codes: readonly string[]): KnownText[] {
   const texts = codes.flatMap(spellingsOf);
-  const places = Array.from({ length: fields * texts.length }, (_, i) => i);
-  return {
-    kind: 'known',
-    texts: places.map((i) => texts[i % texts.length]).join('\n'),
-    records: Int32Array.from(places, (i) => Math.floor(i / texts.length)),
-    to: Int32Array.from(places, () => MISSING),
-    values: new Float64Array(places.length),
-  };
+  return records.flatMap((record) => texts.map((text) => [text, record, MISSING, 0] as const));
 }

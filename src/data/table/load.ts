@@ -10,10 +10,10 @@ import { SystemError } from '../../base/errors.ts';
 import type { Labelling, SampleBlock, Storage } from '../dataset.ts';
 import { parseFiles, requireRows, type Parsed } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
-import { numberGroups } from '../load/classes.ts';
+import { numberGroups, classesOf } from '../load/classes.ts';
 import { fetchRows, ownRows } from '../load/shares.ts';
 import { houseRows, type Sampled } from '../load/housing.ts';
-import { classesOf, denseBlocks, denseLayout, sketched } from '../load/text-samples.ts';
+import { denseBlocks, denseLayout, sketched } from '../load/text-samples.ts';
 import { lacksLabel } from '../missing.ts';
 import type { Probe } from '../probe/shapes.ts';
 import type { Step } from '../tasks.ts';
@@ -102,7 +102,7 @@ export async function planRows(
   const cells = planCells(shapeOf(probes[0]).fields, placing);
   const plan = arena.allocate(cells.byteLength);
   arena.i32.set(cells, plan / 4);
-  const answer = await session.ask(knownTexts(shapeOf(probes[0]).fields, placing, schema));
+  const known = await session.ask(knownTexts(shapeOf(probes[0]).fields, placing, schema));
   const { missing = 'mean' } = table;
   const gaps = missing === 'drop' ? 'drop' : missing === 'error' ? 'refuse' : 'fill';
   const needsLabel =
@@ -119,7 +119,7 @@ export async function planRows(
     fields,
     records: cells.length / PLAN_CELLS,
     plan,
-    known: answer.table,
+    known,
     columns,
     stride,
     labelled: needsLabel,
@@ -173,7 +173,6 @@ function requireLabels({ path }: Probe, { unknown }: Awaited<ReturnType<typeof c
 async function finishBlocks(
   session: Session,
   { pieces, rows: all }: Parsed,
-  labelSteps: readonly Step[],
   {
     schema: given,
     columns,
@@ -199,7 +198,7 @@ async function finishBlocks(
     pieces.map(({ rows, nonzeros, target, rowStart, index, value }): SampleBlock => {
       return { rows, nonzeros, target, x: 0, rowStart, index, value };
     });
-  await session.steps([...labelSteps, ...(dense?.steps ?? [])]);
+  await session.steps(dense?.steps ?? []);
   const own = ownRows(session, blocks, { rows: all, stride, storage });
   const schema = await weighted(given, { ...own, rows: all, storage, columns, stride });
   const here = blocks.filter(({ rows }, i) => rows > 0 && pieces[i]?.here === true);
@@ -310,11 +309,11 @@ export async function loadTable(
   if (plain && like === undefined) requireNumbers(first, parsed, layout);
   const records = recordsOf(shapeOf(first).fields, placing);
   const sums = totals(parsed, records.count);
-  const merged = await classesOf(parsed, options);
+  const merged = await classesOf(session, parsed.pieces, options);
   if (plain && known && compared === true) requireLabels(first, merged);
   const isLabelled = placing.label !== undefined;
-  const steps = isLabelled ? merged.steps : plain ? withoutLabels(parsed) : [];
-  const { blocks, schema, ...form } = await finishBlocks(session, parsed, steps, {
+  if (plain && !isLabelled) await session.steps(withoutLabels(parsed));
+  const { blocks, schema, ...form } = await finishBlocks(session, parsed, {
     ...layout,
     schema: known ?? withMeans(training.schema, sums, records.features),
     weighted: meansBy(session, first, options, plain !== undefined),

@@ -7,7 +7,7 @@ import { trimmed, western } from '../cells/western.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
 import type { KnownTask } from '../tasks.ts';
 import { numberRange, type ColumnFacts } from './facts.ts';
-import { MISSING, spellingsOf } from './codes.ts';
+import { MISSING, knownCodes, knownTask, type KnownText } from './codes.ts';
 import type { Habits, Judgement } from './judge.ts';
 import { nameOf } from './names.ts';
 import { besideDate, featuresOfParts } from './parts.ts';
@@ -331,12 +331,12 @@ export function planCells(fields: number, placing: FilePlacing): Int32Array {
 export function knownTexts(fields: number, placing: FilePlacing, schema: Schema): KnownTask {
   const { features, label, codes, noLabels, noRows, texts: read } = placing;
   const records = recordsOf(fields, placing);
-  const texts: string[] = [];
-  const places: (readonly [record: number, to: number, value: number])[] = [];
-  const know = (text: string, ...place: (typeof places)[number]) => {
-    texts.push(text);
-    places.push(place);
-  };
+  // Codes come first, as the first entry of a text counts.
+  const known = knownCodes(
+    [...new Set([...records.features, ...(label ? [label.at] : [])])],
+    codes,
+  );
+  const know = (...text: KnownText) => known.push(text);
   /** Texts of a column that TypeScript reads. */
   const knowRead = (field: number, ...[record, to, readText]: readonly [number, number, Read]) => {
     for (const text of read.get(field) ?? []) {
@@ -354,11 +354,6 @@ export function knownTexts(fields: number, placing: FilePlacing, schema: Schema)
       );
     if (written) knowRead(field, field, VALUE, readerOf(dateColumn(form), schema));
   };
-  // Codes come first, as the first entry of a text counts.
-  const own = new Set([...records.features, ...(label === undefined ? [] : [label.at])]);
-  for (const text of codes.flatMap(spellingsOf)) {
-    for (const record of own) know(text, record, MISSING, 0);
-  }
   noLabels?.forEach((own, field) => own.forEach((text) => know(text, field, MISSING, 0)));
   noRows?.forEach((own, field) =>
     own.forEach((text) => know(text, records.rows.get(field)!, 0, 0)),
@@ -379,13 +374,7 @@ export function knownTexts(fields: number, placing: FilePlacing, schema: Schema)
       feature.categories.forEach((text, i) => know(trimmed(text), field, to, i));
     }
   }
-  return {
-    kind: 'known',
-    texts: texts.join('\n'),
-    records: Int32Array.from(places, ([record]) => record),
-    to: Int32Array.from(places, ([, to]) => to),
-    values: Float64Array.from(places, ([, , value]) => value),
-  };
+  return knownTask(known);
 }
 
 /** The error for a column that has another kind than in the training data. */

@@ -4,8 +4,9 @@ import type { Session } from '../load/session.ts';
 import { chunksTogether } from '../parse/profile.ts';
 import type { Rules } from '../parse/rules.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
-import { codesTask } from './codes.ts';
 import { gatherFacts, type ColumnFacts } from './facts.ts';
+import { knownCodes, knownTask } from './codes.ts';
+import { upTo } from '../lists.ts';
 
 export type Probes = readonly [Probe, ...Probe[]];
 export const shapeOf = (probe: Probe) => probe.shape as CsvShape;
@@ -25,7 +26,8 @@ export async function profile(
   { codes, ...look }: Look,
 ): Promise<ColumnFacts[]> {
   const { fields } = shapeOf(probes[0]);
-  const missing = codes.length === 0 ? 0 : (await session.ask(codesTask(fields, codes))).table;
+  const missing =
+    codes.length === 0 ? 0 : await session.ask(knownTask(knownCodes(upTo(fields), codes)));
   const plans = plansOf(probes, ({ delimiter, comment, fields }) => {
     return { kind: 'profile', delimiter, comment, fields, missing, ...look };
   }).map((plan): FilePlan => {

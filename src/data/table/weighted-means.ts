@@ -5,6 +5,7 @@ import { ofOwnRows } from '../load/shares.ts';
 import { findColumn, type Named } from './find-columns.ts';
 import type { FeatureColumn, Schema } from './schema.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';
+import { allocateCleared } from '../../memory/arena.ts';
 
 export type PlacedRows = Pick<Samples, 'rows' | 'blocks' | 'storage' | 'columns' | 'stride'>;
 
@@ -38,7 +39,7 @@ export async function withPlainMeans(
     part.blocks.push(rows, x);
     part.rows += rows;
   }
-  const bytes = storage === 'u8';
+  const bytes = Number(storage === 'u8');
   const steps = parts.map((part) => {
     const sums = arena.allocate(stride * 8);
     return { op: 'sums' as const, ...part, columns, stride, bytes, sums };
@@ -63,12 +64,13 @@ async function weightedSums(
   const { arena } = session;
   const { blocks, storage, columns, stride } = rows;
   const size = 2 * columns + 1;
-  const bytes = storage === 'u8';
-  const steps = blocks.map((block) => {
-    const sums = arena.allocate(size * 8);
-    const shape = { rows: block.rows, columns, stride };
-    return { op: 'weighted-sums' as const, block, ...shape, bytes, weight, sums };
-  });
+  const op = storage === 'csr' ? 'table_weighted_entries' : 'table_weighted_rows';
+  const form = { op, columns, stride, bytes: Number(storage === 'u8'), weight } as const;
+  const steps = blocks.map((block) => ({
+    ...block,
+    ...form,
+    sums: allocateCleared(arena, size * 8),
+  }));
   await session.steps(steps);
   const add = (all: Float64Array, part: ArrayLike<number>) => all.map((sum, i) => sum + part[i]!);
   const parts = steps.map(({ sums }) => arena.f64.subarray(sums / 8, sums / 8 + size));
