@@ -207,7 +207,7 @@ export function inspectFile(
     const named = probe.format === 'csv' && (await imagesNamed(session, [path], options));
     if (named) {
       const found = await inspectSamples(session, path, options);
-      return { path, format: 'images', was: session.texts.wasOf(path), ...found };
+      return { path, format: 'images', was: [...session.texts.of(path).was], ...found };
     }
     const found =
       probe.format === 'csv'
@@ -217,6 +217,6 @@ export function inspectFile(
             // Inspecting an image needs no class.
             ...(probe.format === 'images' && { labels: 'none' as const }),
           });
-    return { path, format: probe.format, was: session.texts.wasOf(path), ...found };
+    return { path, format: probe.format, was: [...session.texts.of(path).was], ...found };
   });
 }

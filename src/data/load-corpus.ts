@@ -97,7 +97,7 @@ const listFiles = (
 ): Promise<readonly string[]> =>
   session.byFirst(async () => {
     const [first] = paths;
-    if (session.texts.wasOf(first).includes(TEXTS)) return [first];
+    if (session.texts.of(first).was.has(TEXTS)) return [first];
     const others = paths.filter((path) => !session.given.has(path));
     const folders = await Promise.all(others.map(isFolder));
     const areFiles = folders.includes(true) || options.documents === 'files';

@@ -36,10 +36,10 @@ export const CONTROL_BYTES = 16;
 export type Source = {
   readonly path: string;
   /** Its text, if a program has it in memory: there is no file then. */
-  readonly text?: SharedArrayBuffer;
+  readonly text?: SharedArrayBuffer | undefined;
   /** First byte of the data proper, behind headers: always the start of a line. */
   readonly dataAt: number;
-  /** First byte behind the data: the start of a line, or Infinity for the end of the file. */
+  /** First byte behind the data: the start of a line, or the end of the file. */
   readonly endsAt: number;
   readonly chunkBytes: number;
   /** Number of parts in which a chunk is read, one after the other. */
@@ -207,7 +207,7 @@ export type ParseTask = {
   /** Blocks to keep, by their numbers among the task's blocks; all when absent. */
   readonly keep?: Range;
   /** Numbers go into this file, not into the arena; names and dates of documents are left out. */
-  readonly spill?: SpillFile;
+  readonly spill?: SpillFile | undefined;
 };
 
 /** Some rows of an idx file. */

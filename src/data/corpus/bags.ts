@@ -7,7 +7,6 @@ import type { BagShape, MtxShape, Probe } from '../probe/shapes.ts';
 import { mtxTriples, placeCoordinates } from '../load/coordinates.ts';
 import { parseFiles, requireRows, type FilePlan } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
-import { fetchRows } from '../load/shares.ts';
 import { labelledBlocks, type RawBlock } from './blocks.ts';
 import { documentColumns } from './columns.ts';
 import type { RawCorpus } from './finish.ts';
@@ -18,6 +17,7 @@ import { mapWords, vocabularyOf } from './vocabulary.ts';
 import type { CorpusOptions } from './options.ts';
 import { errorAt } from '../parse/codes.ts';
 import { leastOf, mostOf } from '../lists.ts';
+import { parseShare } from '../load/shares.ts';
 
 /** Defaults for corpora of counts, which lack these facts. */
 const counts = {
@@ -89,8 +89,7 @@ async function loadLines(loading: Loading): Promise<RawCorpus> {
   const [{ path, format }] = probes;
   const wanted = baseOf(loading);
   const plans = probes.map((probe) => bagPlan(probe, vocabulary, wanted));
-  const parsed = await fetchRows(session, await parseFiles(session, plans, 'shared'));
-  requireRows(parsed.rows, path);
+  const parsed = await parseShare(session, plans);
   const { pieces, rows: documents } = parsed;
   const lowest = leastOf(pieces, (piece) => piece.lowest);
   const base = wanted >= 0 ? wanted : lowest === 0 ? 0 : 1;
@@ -228,8 +227,7 @@ async function loadCounts({ session, probes, options, ...loading }: Loading): Pr
   const plans = plansOf(probes, ({ delimiter }) => {
     return { kind: 'text', table: 0, cut: false, fields: { delimiter, ...beside } };
   });
-  const parsed = await fetchRows(session, await parseFiles(session, plans, 'shared'));
-  requireRows(parsed.rows, path);
+  const parsed = await parseShare(session, plans);
   const own = names.filter((_, field) => field !== name && field !== label);
   const words = fields - (name < 0 ? 0 : 1) - (label < 0 ? 0 : 1);
   const vocabulary = own.length > 0 ? own : loading.vocabulary;

@@ -6,8 +6,8 @@ import { limits } from '../../base/limits.ts';
 import { distinctLabels, type Parsed } from '../load/files.ts';
 import type { Step } from '../tasks.ts';
 import type { Session } from '../load/session.ts';
-import { completed, ownBlocks } from '../load/shares.ts';
-import { cutDocuments, type RawRows } from '../rows/cut.ts';
+import { completed, rowsHere } from '../load/shares.ts';
+import { cutDocuments, cutBlocks, type RawRows } from '../rows/cut.ts';
 import { sumOf } from '../lists.ts';
 import { classesIn, renumber } from '../load/classes.ts';
 
@@ -63,8 +63,10 @@ export function ownDocuments(
     const rule = `a corpus has at most ${DOCUMENTS_MAX} documents; train on a part of them`;
     throw new SystemError('ERR_LIMIT', `${path}: ${rule}; found ${documents}`);
   }
-  return ownBlocks(session, blocks, {
-    rows: documents,
+  const range = rowsHere(session, documents);
+  const own = cutBlocks(blocks, {
+    first: 0,
+    range,
     rowsOf: (block) => block.documents,
     cut: (block, from, to) => ({
       ...block,
@@ -73,6 +75,7 @@ export function ownDocuments(
       dates: block.dates === 0 ? 0 : block.dates + from * 4,
     }),
   });
+  return { first: range.first, blocks: own };
 }
 
 /** Place of the first number of a block in an array: its documents may begin inside a parsed block. */

@@ -3,9 +3,8 @@ import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
 import type { TextRules } from '../parse/rules.ts';
-import { parseFiles, requireRows, type FilePlan } from '../load/files.ts';
+import { parseFiles, type FilePlan } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
-import { fetchRows } from '../load/shares.ts';
 import { CUT } from '../parse/cut-words.ts';
 import { SHORTEST } from '../parse/word.ts';
 import { textNames } from '../probe/documents.ts';
@@ -17,6 +16,7 @@ import { MAX_SHARE, MIN_DOCUMENTS, numberWords, openLexicon, stopWordsOf } from 
 import { findPhrases } from './phrases.ts';
 import { vocabularyOf } from './vocabulary.ts';
 import type { CorpusOptions } from './options.ts';
+import { shareOf } from '../load/shares.ts';
 
 /** False for a model whose texts were not cut into words: a run of letters is one word, as in its training. */
 const cutsWords = ({ like }: CorpusOptions) => like === undefined || like.cut === true;
@@ -112,8 +112,7 @@ async function readLines(
   const first = await read({ forms: anyForm });
   const again = formsAfter(first.found.notes);
   const { plans, found } = again.forms === anyForm ? first : await read(again);
-  const parsed = await fetchRows(session, found);
-  requireRows(parsed.rows, probes[0].path);
+  const parsed = await shareOf(session, plans, found);
   const has = (field: 'dateField' | 'nameField') =>
     plans.every(({ rules }) => rules.kind === 'text' && (rules.fields?.[field] ?? -1) >= 0);
   const [dated, named] = [has('dateField'), has('nameField')];

@@ -4,7 +4,7 @@ import { stat, type FileHandle } from 'node:fs/promises';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { World } from '../../base/world.ts';
-import { openScratchFiles, type ScratchFiles } from '../open/scratch.ts';
+import { openScratchFiles } from '../open/scratch.ts';
 import type { RemoteFile } from '../remote/file.ts';
 import { placeAt, type RemoteFiles } from '../remote/address.ts';
 import type { LoaderTask } from '../tasks.ts';
@@ -18,26 +18,7 @@ const HEAD_BYTES = limits.lineBytesMax + TAIL_BYTES;
 
 type Borrowed = RemoteFile & {
   /** Place of the file on rank 0. */
-  readonly remote: string;
-};
-
-export type Files = {
-  /** Place on this host of the file that messages call `path`. */
-  placeOf(path: string): string;
-  /** Place of the file before `alias` or `borrow` gave it another one. */
-  homeOf(path: string): string;
-  /** Reads the file at a path of this host from now on. */
-  alias(path: string, own: string): void;
-  /** Fetches the file from rank 0 from now on, which has it at `remote`. */
-  borrow(path: string, bytes: number, remote: string): Promise<void>;
-  /** Returns when the bytes that a task reads are here. */
-  bring(task: LoaderTask): Promise<void>;
-  /** The place of a file, once its bytes are here: all, or the first ones. */
-  fetched(path: string, bytesMax?: number): Promise<string>;
-  /** Files of this host's own, as long as the load lasts. */
-  readonly scratch: ScratchFiles;
-  /** Removes the borrowed files, and all other temporary files of this host. */
-  close(): Promise<void>;
+  readonly remote?: string;
 };
 
 /** Bytes of a file, `'none'` when there is no such file, `'unknown'` when reading will report the reason. */
@@ -95,17 +76,13 @@ async function fetchFor(task: LoaderTask, from: RemoteFile): Promise<void> {
   }
 }
 
+type Places = { readonly remote?: RemoteFiles | undefined; readonly folder?: string | undefined };
+export type Files = ReturnType<typeof openFiles>;
+
 /** `folder`: for files of this host; the system's folder for temporary files when absent. */
-export function openFiles(
-  world: World,
-  {
-    remote,
-    folder,
-  }: { readonly remote?: RemoteFiles | undefined; readonly folder?: string | undefined },
-): Files {
+export function openFiles(world: World, { remote, folder }: Places) {
   const places = new Map<string, string>();
-  const borrowed = new Map<string, Borrowed>();
-  const sparse = new Map<string, RemoteFile>();
+  const sparse = new Map<string, Borrowed>();
   for (const file of remote?.values() ?? []) sparse.set(file.place, file);
   const scratch = openScratchFiles(folder);
   const homeOf = (path: string) => placeAt(remote, path);
@@ -134,32 +111,37 @@ export function openFiles(
   }
 
   return {
+    /** Place on this host of the file that messages call `path`. */
     placeOf,
+    /** Place of the file before `alias` or `borrow` gave it another one. */
     homeOf,
-    alias: (path, own) => void places.set(path, own),
+    /** Reads the file at a path of this host from now on. */
+    alias: (path: string, own: string) => void places.set(path, own),
+    /** Files of this host's own, as long as the load lasts. */
     scratch,
-    async borrow(path, bytes, from) {
-      if (borrowed.get(placeOf(path))?.remote === from) return;
+    /** Fetches the file from rank 0 from now on, which has it at `from`. */
+    async borrow(path: string, bytes: number, from: string) {
+      if (sparse.get(placeOf(path))?.remote === from) return;
       const { place, file } = await scratch.create();
       await file.truncate(bytes);
-      const lent = { place, file, bytes, remote: from, bring: lender(path, from, file) };
-      borrowed.set(place, lent);
-      sparse.set(place, lent);
+      sparse.set(place, { place, file, bytes, remote: from, bring: lender(path, from, file) });
       places.set(path, place);
     },
-    async bring(task) {
-      if (sparse.size === 0) return;
-      for (const place of placesIn(task)) {
+    /** Returns when the bytes that a task reads are here. */
+    async bring(task: LoaderTask) {
+      for (const place of sparse.size === 0 ? [] : placesIn(task)) {
         const from = sparse.get(place);
         if (from !== undefined) await fetchFor(task, from);
       }
     },
-    async fetched(path, bytesMax = Infinity) {
+    /** The place of a file, once its bytes are here: all, or the first ones. */
+    async fetched(path: string, bytesMax = Infinity) {
       const place = placeOf(path);
       const from = sparse.get(place);
       await from?.bring(0, Math.min(from.bytes, bytesMax));
       return place;
     },
-    close: () => scratch.close(),
+    /** Removes the borrowed files, and all other temporary files of this host. */
+    close: scratch.close,
   };
 }

@@ -25,8 +25,9 @@ import type { Format, Probe } from '../probe/shapes.ts';
 import type { Rules } from '../parse/rules.ts';
 import { sizeOf } from './borrowed.ts';
 import type { Session } from './session.ts';
-import { askShared, isBroken, type Answers } from './shared-tasks.ts';
-import { sumOf } from '../lists.ts';
+import { sumOf, upTo } from '../lists.ts';
+import { askShared, isBroken } from './shares.ts';
+import { renew } from '../open/texts.ts';
 
 /** A file, the rules for its lines, and the destination of its values. */
 export type FilePlan = {
@@ -96,11 +97,11 @@ async function lookAtAll(
     if (world.rank === 0) continue;
     const isOwn = sizes[i] !== 'none' && (place === undefined || packing !== undefined);
     if (!isOwn) await files.borrow(path, bytes, place ?? path);
-    else if (texts.wasOf(path).length === 0) {
+    else if (texts.of(path).was.size === 0) {
       files.alias(path, files.homeOf(paths[i] ?? path));
       if (packing !== undefined) await open(session, path, { wrapping: packing });
     }
-    texts.renew(path, known);
+    renew(texts.of(path), known);
   }
   return agreed.map(({ probe }) => probe);
 }
@@ -130,35 +131,26 @@ export function requireFormat(format: Format, allowed: readonly Format[], what: 
   throw new SystemError('ERR_CONFIG', `format: ${rule}, got ${format}`);
 }
 
-export function sourceOf(session: Session, probe: Probe): Source {
-  const { dataAt, endsAt = Infinity } = probe;
-  const { files, texts, pool, control, given } = session;
-  const path = files.placeOf(probe.path);
-  const odd = texts.cellOf(probe.path);
-  const text = given.get(probe.path);
-  const { chunkBytes } = pool;
-  const own = { path, dataAt, endsAt, chunkBytes, control, odd };
-  return { ...own, ...(text !== undefined && { text }) };
+export function sourceOf({ files, texts, pool, control, given }: Session, probe: Probe): Source {
+  const { path, bytes, dataAt, endsAt = bytes } = probe;
+  const own = { path: files.placeOf(path), text: given.get(path), odd: texts.of(path).cell };
+  return { ...own, dataAt, endsAt, chunkBytes: pool.chunkBytes, control };
 }
 
 export function tasksOf(session: Session, plan: FilePlan): ParseTask[] {
-  const { probe, rules, together = 1 } = plan;
-  const one = sourceOf(session, probe);
-  const source =
-    together === 1 ? one : { ...one, chunkBytes: one.chunkBytes * together, parts: together };
-  const { spill } = session;
+  const { probe, rules, together: parts = 1, measured } = plan;
+  const chunkBytes = session.pool.chunkBytes * parts;
+  const source = { ...sourceOf(session, probe), chunkBytes, parts };
   const common = {
-    ...({ kind: 'parse', source, rules } as const),
-    ...(spill !== undefined && { spill }),
-    ...(plan.measured && { keep: { first: 0, last: 0 } }),
+    source,
+    rules,
+    spill: session.spill,
+    ...(measured && { keep: { first: 0, last: 0 } }),
   };
-  const blocks = { kind: 'blocks' } as const;
-  const task = (chunk: number) => {
-    return { ...common, chunk, sink: plan.sink?.(chunk) ?? blocks };
-  };
-  const first = Math.floor(probe.dataAt / source.chunkBytes);
-  const end = Math.ceil(Math.min(probe.bytes, source.endsAt) / source.chunkBytes);
-  return Array.from({ length: Math.max(end - first, 0) }, (_, i) => task(first + i));
+  const chunks = upTo(Math.ceil(source.endsAt / chunkBytes)).slice(probe.dataAt / chunkBytes);
+  return chunks.map((chunk) => {
+    return { kind: 'parse', ...common, chunk, sink: plan.sink?.(chunk) ?? { kind: 'blocks' } };
+  });
 }
 
 function wordingOf({ probe: { format, shape }, wording }: FilePlan): Wording {
@@ -228,10 +220,10 @@ export async function parseFiles(
 ): Promise<Parsed> {
   const lists = plans.map((plan) => tasksOf(session, plan));
   const tasks = lists.flat();
-  const isAlone = how === 'whole' || session.world.size === 1;
-  const { answers, here }: Answers = isAlone
-    ? { answers: await session.askAll(tasks, isBroken), here: tasks.map(() => true) }
-    : await askShared(session, tasks, sizesOf(session, plans));
+  const isShared = how === 'shared' && session.world.size > 1;
+  const { answers, here } = isShared
+    ? await askShared(session, tasks)
+    : { answers: await session.askAll(tasks, isBroken), here: tasks.map(() => true) };
   const results: ParseResult[][] = [];
   const pieces: PlacedPiece[] = [];
   let at = 0;
@@ -271,11 +263,6 @@ export async function parseFiles(
     bytesOnly: all.every((result) => result.bytesOnly),
     notes: all.reduce((bits, result) => bits | result.notes, 0),
   };
-}
-
-/** Sizes of the files, by the places where tasks read them. */
-function sizesOf(session: Session, plans: readonly FilePlan[]): ReadonlyMap<string, number> {
-  return new Map(plans.map(({ probe }) => [session.files.placeOf(probe.path), probe.bytes]));
 }
 
 export function requireRows(rows: number, path: string): void {

@@ -9,7 +9,7 @@ import type { LoaderPool } from '../loader-pool.ts';
 import { closeSpill, openSpill } from '../spill/file.ts';
 import { takePlace, type SpillFile } from '../spill/places.ts';
 import { noteViolation, oddity } from '../open/oddities.ts';
-import { createTexts, type Texts } from '../open/texts.ts';
+import { createTexts, renew, type Texts } from '../open/texts.ts';
 import type { RemoteFiles } from '../remote/address.ts';
 import { openFiles, type Files } from './borrowed.ts';
 import {
@@ -76,7 +76,7 @@ export type Session = Host & {
   readonly opening: Opening;
   readonly control: SharedArrayBuffer;
   /** The file of the load: see `spilling`. */
-  readonly spill?: SpillFile;
+  readonly spill: SpillFile | undefined;
   /**
    * Like this load, but its numbers go into a file below `directory`, not into the arena. The caller closes the file;
    * if the load fails, the load closes it.
@@ -128,148 +128,143 @@ function groups(steps: readonly Step[]): Step[][] {
   return all;
 }
 
-function throwIfFailed(failure: Failure | undefined, signal: AbortSignal | undefined): void {
+type Asking = 'ask' | 'askEach' | 'askAll' | 'steps';
+
+/** The ways to run tasks on the threads. */
+function asking(
+  load: Pick<Session, 'pool' | 'files' | 'control' | 'spill'>,
+  signal: AbortSignal | undefined,
+): Pick<Session, Asking> {
+  const { pool, files, control, spill } = load;
+  /** Runs a task on a thread, once its files are here. */
+  const run = async <T extends LoaderTask>(task: T): Promise<ResultOf<T> | Failure> => {
+    try {
+      await files.bring(task);
+    } catch (error) {
+      return { kind: 'failure', ...toFault(error, 'ERR_DATA') };
+    }
+    const result = await pool.run(task);
+    const { violation } = result as Partial<ParseResult>;
+    if ('source' in task && violation !== undefined) noteViolation(task.source, violation);
+    return result;
+  };
+  const askAll: Session['askAll'] = async (tasks, failed) => {
+    const results: (ResultOf<(typeof tasks)[number]> | Failure)[] = [];
+    let next = 0;
+    let end = tasks.length;
+    const runner = async () => {
+      while (next < end && !signal?.aborted) {
+        const at = next++;
+        const result = await run(tasks[at]!);
+        results[at] = result;
+        if (isFailure(result) || failed(result)) end = Math.min(end, at + 1);
+      }
+    };
+    // A few tasks wait in the queue, so that no thread waits for the main thread.
+    await Promise.all(Array.from({ length: pool.threads + 2 }, runner));
+    if (signal?.aborted) throw aborted();
+    return results.slice(0, end);
+  };
+  const askEach: Session['askEach'] = async (tasks) =>
+    (await askAll(tasks, () => false)).map((result) => {
+      if (isFailure(result)) throw fromFault(result);
+      return result;
+    });
+  const stepsTask = (steps: Step[]) => ({ kind: 'steps', control, steps, spill }) as const;
+  return {
+    askAll,
+    askEach,
+    ask: async (task) => (await askEach([task]))[0]!,
+    steps: async (steps) => (await askEach(groups(steps).map(stepsTask))).flat(),
+  };
+}
+
+/** The control words of an attempt: the signal stops its tasks, and a timer reports progress, until `close`. */
+function openControl({ signal, onProgress }: Watch) {
   if (signal?.aborted) throw aborted();
-  if (failure !== undefined) throw fromFault(failure);
-}
-
-function isFailure(result: unknown): result is Failure {
-  return (result as Partial<Failure>).kind === 'failure';
-}
-
-type Shared = Pick<
-  Session,
-  'world' | 'talk' | 'files' | 'texts' | 'spill' | 'expect' | 'control'
-> & {
-  openFile(directory: string, how: Spilling): Promise<SpillFile>;
-};
-
-/** Runs a task on a thread, once its files are here. */
-async function runTask<T extends LoaderTask>(
-  task: T,
-  pool: LoaderPool,
-  files: Files,
-): Promise<ResultOf<T> | Failure> {
-  try {
-    await files.bring(task);
-  } catch (error) {
-    return { kind: 'failure', ...toFault(error, 'ERR_DATA') };
-  }
-  const result = await pool.run(task);
-  const { violation } = result as Partial<ParseResult>;
-  if ('source' in task && violation !== undefined) noteViolation(task.source, violation);
-  return result;
-}
-
-function createSession(host: Host, watch: Watch, { openFile, ...shared }: Shared): Session {
-  const { pool, arena } = host;
-  const { world, talk, files, spill, control } = shared;
-  const cells = new Int32Array(control);
-  const { signal, partitions = partitionsFor(world), whole = false } = watch;
-  const { encoding, sheet, onNote, given = new Map() } = watch;
-  const run = <T extends LoaderTask>(task: T) => runTask(task, pool, files);
-  const session: Session = {
-    ...host,
-    ...shared,
-    partitions,
-    whole,
-    given,
-    opening: { encoding, sheet },
-    async spilling(directory, how = {}) {
-      const file = await openFile(directory, how);
-      return createSession(host, watch, { ...shared, openFile, spill: file });
-    },
-    tell: (note) => onNote?.(note),
-    allocateNumbers: (bytes) => (spill ? takePlace(spill, bytes) : arena.allocate(bytes)),
+  const control = new SharedArrayBuffer(CONTROL_BYTES);
+  const [cells, progress] = [new Int32Array(control), new BigInt64Array(control)];
+  let [total, reported] = [0, -1];
+  const report = () => {
+    const done = Math.min(Number(Atomics.load(progress, PROGRESS_CELL)), total);
+    if (done !== reported && total > 0) onProgress?.((reported = done), total);
+  };
+  const timer = onProgress && setInterval(report, PROGRESS_MS);
+  const cancel = () => void Atomics.store(cells, controlCell.cancel, 1);
+  signal?.addEventListener('abort', cancel);
+  return {
+    control,
+    report,
     setWide: () => void Atomics.store(cells, controlCell.wide, 1),
     isWide: () => Atomics.load(cells, controlCell.wide) !== 0,
-    async byFirst<T>(find: () => Promise<T>) {
-      const [found] = await talk.exchange(world.rank === 0 ? await find() : null);
-      return found as T;
+    expect(bytes: number) {
+      total = bytes;
+      // Bytes that were read before, to unpack a file or to look at it, do not count.
+      Atomics.store(progress, PROGRESS_CELL, 0n);
     },
-    async ask(task) {
-      const result = await run(task);
-      throwIfFailed(isFailure(result) ? result : undefined, signal);
-      return result as ResultOf<typeof task>;
-    },
-    async askAll(tasks, failed) {
-      type Result = ResultOf<(typeof tasks)[number]>;
-      const results: (Result | Failure)[] = [];
-      let next = 0;
-      let end = tasks.length;
-      const runner = async () => {
-        while (next < end && !signal?.aborted) {
-          const at = next++;
-          const result = await run(tasks[at]!);
-          results[at] = result;
-          if (isFailure(result) || failed(result)) end = Math.min(end, at + 1);
-        }
-      };
-      // A few tasks wait in the queue, so that no thread waits for the main thread.
-      await Promise.all(Array.from({ length: pool.threads + 2 }, runner));
-      throwIfFailed(undefined, signal);
-      return results.slice(0, end);
-    },
-    async askEach<T extends LoaderTask>(tasks: readonly T[]) {
-      const results = await session.askAll(tasks, () => false);
-      throwIfFailed(results.find(isFailure), signal);
-      return results as readonly ResultOf<T>[];
-    },
-    async steps(steps) {
-      const tasks = groups(steps).map((own) => ({
-        kind: 'steps' as const,
-        control,
-        steps: own,
-        spill,
-      }));
-      return (await session.askEach(tasks)).flat();
+    close() {
+      clearInterval(timer);
+      signal?.removeEventListener('abort', cancel);
     },
   };
-  return session;
 }
 
 /**
- * Runs `load` with a session of its own; the signal stops its tasks, the timer reports progress. A failure on one
- * host is a failure on all. Loading begins anew after text that no parser reads: files.ts has it rewritten first.
+ * Runs `load` with a session of its own. A failure on one host is a failure on all. Loading begins anew after text
+ * that no parser reads: files.ts has it rewritten first.
  */
 export async function withSession<R>(
   host: Host,
   watch: Watch,
   load: (session: Session) => Promise<R>,
 ): Promise<R> {
-  const { arena, world = soloWorld(1) } = host;
+  const { arena, pool, world = soloWorld(1) } = host;
+  const { signal, encoding, sheet, partitions = partitionsFor(world), whole = false } = watch;
+  const { given = new Map<string, SharedArrayBuffer>(), onNote: tell = () => {} } = watch;
   const files = openFiles(world, { remote: watch.remote, folder: watch.spill?.directory });
   const texts = createTexts();
-  for (const path of watch.given?.keys() ?? []) texts.renew(path, oddity.plain | oddity.unbroken);
-  let spill: SpillFile | undefined;
+  for (const path of given.keys()) renew(texts.of(path), oddity.plain | oddity.unbroken);
+  const common = { arena, pool, world, files, texts, partitions, whole, given, tell };
+  let file: SpillFile | undefined;
   const closeFile = async () => {
-    const open = spill;
-    spill = undefined;
+    const open = file;
+    file = undefined;
     if (open !== undefined) await closeSpill(open);
   };
-  const openFile = async (directory: string, how: Spilling) => {
-    await closeFile();
-    spill = await openSpill(directory, world.rank);
-    return { ...spill, ...how };
-  };
-  const attempt = () =>
-    together(world, 'load', async (talk) => {
-      await closeFile(); // of an attempt that began anew
-      const result = await watched(host, watch, { world, talk, files, texts, openFile }, load);
-      return { result, odd: await texts.collect(talk) };
+  const attempt = async (talk: Talk) => {
+    await closeFile(); // of an attempt that began anew
+    const { report, close, ...words } = openControl(watch);
+    const sessionWith = (spill?: SpillFile): Session => ({
+      ...common,
+      ...words,
+      ...asking({ pool, files, control: words.control, spill }, signal),
+      talk,
+      spill,
+      opening: { encoding, sheet },
+      allocateNumbers: (bytes) => (spill ? takePlace(spill, bytes) : arena.allocate(bytes)),
+      byFirst: async (find) => (await talk.exchange(world.rank === 0 ? await find() : null))[0]!,
+      async spilling(directory, how) {
+        await closeFile();
+        file = await openSpill(directory, world.rank);
+        return sessionWith({ ...file, ...how });
+      },
     });
+    const result = await load(sessionWith()).finally(close);
+    report();
+    return { result, odd: await texts.collect(talk) };
+  };
   try {
     for (let attempts = 1; ; attempts++) {
       assert(attempts <= ATTEMPTS_MAX, 'text that was written again has no oddities');
       const mark = arena.mark();
       try {
-        const { result, odd } = await attempt();
+        const { result, odd } = await together(world, 'load', attempt);
         if (!odd) return result;
       } catch (error) {
-        // The failure may be one host's alone, and caused by the text of another one.
-        const odd =
-          !isFinal(error) && (await together(world, 'text', (talk) => texts.collect(talk)));
-        if (!odd) throw error;
+        // These failures do not depend on the text of a file, and are the same on all hosts.
+        const isFinal = ['ERR_ABORTED', 'ERR_PEER_LOST'].includes(toFault(error).code);
+        // Any other may be one host's alone, and caused by the text of another one.
+        if (isFinal || !(await together(world, 'text', texts.collect))) throw error;
       }
       arena.release(mark);
     }
@@ -281,43 +276,6 @@ export async function withSession<R>(
   }
 }
 
-/** True for failures that do not depend on the text of a file. They are the same on all hosts. */
-function isFinal(error: unknown): boolean {
-  const { code } = toFault(error);
-  return code === 'ERR_ABORTED' || code === 'ERR_PEER_LOST';
-}
-
-async function watched<R>(
-  host: Host,
-  watch: Watch,
-  shared: Omit<Shared, 'expect' | 'control'>,
-  load: (session: Session) => Promise<R>,
-): Promise<R> {
-  const { signal, onProgress } = watch;
-  if (signal?.aborted) throw aborted();
-  const control = new SharedArrayBuffer(CONTROL_BYTES);
-  const cells = new Int32Array(control);
-  const progress = new BigInt64Array(control);
-  let total = 0;
-  let reported = -1;
-  const report = () => {
-    const done = Math.min(Number(Atomics.load(progress, PROGRESS_CELL)), total);
-    if (done !== reported && total > 0) onProgress?.((reported = done), total);
-  };
-  const timer = onProgress && setInterval(report, PROGRESS_MS);
-  const cancel = () => void Atomics.store(cells, controlCell.cancel, 1);
-  signal?.addEventListener('abort', cancel);
-  try {
-    const expect = (bytes: number) => {
-      total = bytes;
-      // Bytes that were read before, to unpack a file or to look at it, do not count.
-      Atomics.store(progress, PROGRESS_CELL, 0n);
-    };
-    const result = await load(createSession(host, watch, { ...shared, control, expect }));
-    report();
-    return result;
-  } finally {
-    clearInterval(timer);
-    signal?.removeEventListener('abort', cancel);
-  }
+function isFailure(result: unknown): result is Failure {
+  return (result as Partial<Failure>).kind === 'failure';
 }

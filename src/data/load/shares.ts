@@ -1,14 +1,69 @@
-// This host's share of a data set: the rows of its workers' partitions. Blocks are parsed whole; those at the ends
-// of the share are cut by arithmetic, for their fields are offsets.
+// The shares of hosts in a load. Each host runs a range of the parse tasks; answers are small, as the data stays where
+// it is, so every host gets all answers and continues as if it had run all tasks. A host keeps the rows of its workers'
+// partitions. Blocks are parsed whole; those at the ends of a share are cut by arithmetic, for their fields are offsets.
 import { fromFault, SystemError } from '../../base/errors.ts';
 import { rangeOf, type Range } from '../../base/ranges.ts';
 import { partitionsOf } from '../../base/world.ts';
 import type { DataFile, SampleBlock, Samples } from '../dataset.ts';
 import { takeBytes, type SpillFile } from '../spill/places.ts';
-import { cutBlocks, cutSamples, type BlockRules } from '../rows/cut.ts';
-import type { Parsed, PlacedPiece } from './files.ts';
+import { cutSamples } from '../rows/cut.ts';
+import { parseFiles, requireRows, type Parsed, type PlacedPiece, type FilePlan } from './files.ts';
 import type { Session } from './session.ts';
-import { isBroken } from './shared-tasks.ts';
+import { deserialize, serialize } from 'node:v8';
+import { assert } from '../../base/assert.ts';
+import type { Failure, ParseResult, ParseTask } from '../tasks.ts';
+import { leastOf, sumOf, upTo, where } from '../lists.ts';
+
+type Answer = ParseResult | Failure;
+
+export const isBroken = (answer: Answer): boolean =>
+  answer.kind === 'failure' || answer.violation !== undefined;
+
+/** The host of each task: every host has a share of the bytes that suits its share of the rows. */
+function holdersOf({ world, partitions }: Session, weights: readonly number[]): number[] {
+  const ends = world.threads.map((_, rank) => partitionsOf(world, partitions, rank).last);
+  const total = sumOf(weights);
+  let before = 0;
+  return weights.map((weight) => {
+    const middle = ((before + weight / 2) / total) * partitions;
+    before += weight;
+    const rank = ends.findIndex((end) => middle < end);
+    return rank < 0 ? world.size - 1 : rank;
+  });
+}
+
+/**
+ * Runs `tasks` on all hosts; hosts that hold all rows run all tasks. Returns the answers up to the first failure or
+ * violation, and for each task whether this host ran it and holds its blocks.
+ */
+export async function askShared(session: Session, tasks: readonly ParseTask[]) {
+  const { world, whole, talk } = session;
+  const weights = tasks.map(({ source: { endsAt, chunkBytes }, chunk }) =>
+    Math.min(endsAt - chunk * chunkBytes, chunkBytes),
+  );
+  const holders = holdersOf(session, weights);
+  const here = holders.map((rank) => whole || rank === world.rank);
+  const mine = where(here, Boolean);
+  session.expect(sumOf(mine, (i) => weights[i]!));
+  const found = await session.askAll(
+    tasks.filter((_, i) => here[i]),
+    isBroken,
+  );
+  const own = found.map((answer, i) => [mine[i]!, answer] as const);
+  // Reports are some hundred bytes for a MiB of text, and the names of rows.
+  const told = own.filter(([i, answer]) => isBroken(answer) || holders[i] === world.rank);
+  // A copy: decoded arrays would lie in what the hosts share.
+  const reports = (await talk.gather(serialize(told))).flatMap(
+    (bytes) => deserialize(Uint8Array.from(bytes)) as typeof own,
+  );
+  // A failure counts before this host's own answer, and that before the answer of another host.
+  const broken = reports.filter(([, answer]) => isBroken(answer));
+  const byTask = new Map([...reports, ...own, ...broken.reverse()]);
+  const count = Math.min(tasks.length, leastOf(broken, ([i]) => i) + 1);
+  const answers = upTo(count).map((i) => byTask.get(i)!);
+  assert(answers.every(Boolean), 'tasks before the first that failed have answers');
+  return { answers, here };
+}
 
 /** The rows of all `rows` that this host holds. */
 export function rowsHere({ world, partitions, whole }: Session, rows: number): Range {
@@ -33,7 +88,7 @@ function missing(pieces: readonly PlacedPiece[], range: Range): PlacedPiece[] {
 }
 
 /** Parses blocks with rows of this host that another host had to parse. */
-export async function fetchRows(session: Session, parsed: Parsed): Promise<Parsed> {
+async function fetchRows(session: Session, parsed: Parsed): Promise<Parsed> {
   const lacking = missing(parsed.pieces, rowsHere(session, parsed.rows));
   const wanted = new Map<number, { first: number; last: number }>();
   for (const { task, nth } of lacking) {
@@ -41,9 +96,7 @@ export async function fetchRows(session: Session, parsed: Parsed): Promise<Parse
     wanted.set(task, { first, last: nth + 1 });
   }
   const numbers = [...wanted.keys()];
-  const tasks = [...wanted].map(([number, range]) => {
-    return { ...parsed.tasks[number]!, keep: range };
-  });
+  const tasks = [...wanted].map(([number, keep]) => ({ ...parsed.tasks[number]!, keep }));
   const answers = await session.askAll(tasks, isBroken);
   const fresh = new Map(answers.map((answer, i) => [numbers[i], answer]));
   const pieces = parsed.pieces.map((piece): PlacedPiece => {
@@ -59,14 +112,15 @@ export async function fetchRows(session: Session, parsed: Parsed): Promise<Parse
   return { ...parsed, pieces };
 }
 
-/** This host's part of blocks from the first row on, and the number of its own first row. */
-export function ownBlocks<B>(
-  session: Session,
-  blocks: readonly B[],
-  { rows, ...rules }: Pick<BlockRules<B>, 'rowsOf' | 'cut'> & { readonly rows: number },
-): { readonly first: number; readonly blocks: readonly B[] } {
-  const range = rowsHere(session, rows);
-  return { first: range.first, blocks: cutBlocks(blocks, { first: 0, range, ...rules }) };
+/** Parses files so that this host has the blocks with its rows. @throws ERR_DATA also for files without rows */
+export async function parseShare(session: Session, plans: readonly FilePlan[]): Promise<Parsed> {
+  return shareOf(session, plans, await parseFiles(session, plans, 'shared'));
+}
+
+/** The second half of `parseShare`, for readers that look at the answers first. */
+export function shareOf(session: Session, plans: readonly FilePlan[], parsed: Parsed) {
+  requireRows(parsed.rows, plans[0]?.probe.path ?? '');
+  return fetchRows(session, parsed);
 }
 
 /** The facts about a complete file that readers need. */

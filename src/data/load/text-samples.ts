@@ -5,10 +5,10 @@ import { denseBlock, plainSamples, type Labelling, type SampleBlock } from '../d
 import type { Probe } from '../probe/shapes.ts';
 import type { Step } from '../tasks.ts';
 import { numberGroups, classesOf } from './classes.ts';
-import { parseFiles, requireRows, type PlacedPiece } from './files.ts';
+import type { PlacedPiece } from './files.ts';
 import { houseRows, type Sampled } from './housing.ts';
 import type { Session } from './session.ts';
-import { fetchRows, ownRows } from './shares.ts';
+import { ownRows, parseShare } from './shares.ts';
 import type { LoadedSamples, SamplesOptions } from './sample-options.ts';
 import { mostOf, sumOf } from '../lists.ts';
 
@@ -85,8 +85,7 @@ export async function loadLibsvm(
     const sparse = { storage: 'csr', stride: 0, base: 1, columns: highest } as const;
     return { ...sketched(found, labels), ...sparse };
   });
-  const parsed = await fetchRows(session, await parseFiles(session, plans, 'shared'));
-  requireRows(parsed.rows, path);
+  const parsed = await parseShare(session, plans);
   const { pieces, rows } = parsed;
   const base = like?.base ?? (pieces.some(({ lowest }) => lowest === 0) ? 0 : 1);
   const highest = mostOf(pieces, (piece) => piece.highest, base - 1);

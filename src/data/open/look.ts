@@ -3,13 +3,13 @@
 import { stat } from 'node:fs/promises';
 import { SystemError } from '../../base/errors.ts';
 import type { Session } from '../load/session.ts';
-import type { CsvShape, Probe } from '../probe/shapes.ts';
-import type { ProbeTask, Wrapped, Wrapping } from '../tasks.ts';
+import type { CsvShape, Probe, FileForm } from '../probe/shapes.ts';
+import type { ProbeTask, Wrapped, Wrapping, Opened } from '../tasks.ts';
 import { bitsOf, oddity } from './oddities.ts';
 import { isFolder } from './paths.ts';
 import { isPipe, receive } from './pipe.ts';
-import type { TextFile } from './text-folder.ts';
-import { someOf } from '../lists.ts';
+import type { TextFiles } from './text-folder.ts';
+import { renew } from './texts.ts';
 
 export type Asked = Omit<ProbeTask, 'kind' | 'path' | 'place' | 'text' | 'known'>;
 
@@ -35,6 +35,21 @@ const packings = ['gzip', 'bzip2', 'xz', 'zstd'] as const;
 /** Former formats of tables that have a text and its label in each row. */
 const labelledTexts = [TEXTS, 'fastText'];
 
+/** Makes a new file the text of `path`. */
+function replace(
+  { files, texts, tell }: Session,
+  path: string,
+  place: string,
+  opened: Opened,
+): void {
+  const { was, content, names: header, notes } = opened;
+  const text = texts.of(path);
+  files.alias(path, place);
+  text.was.add(was);
+  if (content === 'table') text.table = { delimiter: ',', ...(header !== undefined && { header }) };
+  notes.forEach(tell);
+}
+
 /** Writes the contents of `path` into a new file, which takes its place. */
 export async function open(
   session: Session,
@@ -44,26 +59,66 @@ export async function open(
   const { files, texts, control, opening } = session;
   const place = files.placeOf(path);
   const { place: to } = await files.scratch.create();
+  const text = texts.of(path);
   // Text that was written here before is UTF-8, whatever the file was.
-  const isPlain = (bitsOf(texts.cellOf(path)) & oddity.plain) !== 0;
-  const { sheet, encoding } = opening;
-  const result = await session.ask({
-    ...how,
-    sheet,
-    encoding: isPlain ? 'utf-8' : encoding,
-    kind: 'open',
-    path,
-    place,
-    to,
-    control,
-  });
-  result.notes.forEach((note) => session.tell(note));
-  files.alias(path, to);
+  const encoding = bitsOf(text.cell) & oddity.plain ? 'utf-8' : opening.encoding;
+  const task = { ...how, ...opening, encoding, path, place, to, control };
+  const result = await session.ask({ ...task, kind: 'open' });
+  replace(session, path, to, result);
   await files.scratch.drop(place);
-  texts.opened(path, result);
   const unbroken = result.content === 'table' || how.delimiter !== undefined;
-  const plain = result.content === 'bytes' ? 0 : oddity.plain;
-  texts.renew(path, plain | (unbroken ? oddity.unbroken : 0));
+  renew(text, (result.content === 'bytes' ? 0 : oddity.plain) | (unbroken ? oddity.unbroken : 0));
+}
+
+/** Makes a table of texts with a file each, which takes the place of `path`. */
+export async function gatherTexts(session: Session, path: string, texts: TextFiles): Promise<void> {
+  const { writeTexts } = await import('./text-folder.ts');
+  const { place: to } = await session.files.scratch.create();
+  const notes = await writeTexts(session, { path, to }, texts);
+  replace(session, path, to, { was: TEXTS, content: 'table', names: true, notes });
+}
+
+/** Makes a table of a folder with texts, if `path` is one. */
+async function openFolder(session: Session, path: string, asked: Asked): Promise<void> {
+  const { files, given } = session;
+  const { purpose, format = 'csv', columns } = asked;
+  if (purpose !== 'samples' || format !== 'csv' || given.has(path)) return;
+  if (files.placeOf(path) !== files.homeOf(path) || !(await isFolder(path))) return;
+  const found = await (await import('./text-folder.ts')).textsIn(path, columns !== undefined);
+  if (found !== undefined) await gatherTexts(session, path, found);
+}
+
+async function lookAt(session: Session, path: string, asked: Asked): Promise<Look> {
+  const { files, texts, opening, given } = session;
+  const { arrays, purpose } = asked;
+  const text = texts.of(path);
+  await openFolder(session, path, asked);
+  const size = await sizeAt(session, path);
+  if (text.odd !== 0 && text.last !== undefined) {
+    const { shape } = text.last;
+    const broken = (text.odd & oddity.oddQuotes) !== 0 && shape?.kind === 'csv';
+    await open(session, path, { wrapping: 'text', ...(broken && { delimiter: shape.delimiter }) });
+  }
+  for (let layer = 0; layer <= LAYERS_MAX; layer++) {
+    const place = files.placeOf(path);
+    const known = bitsOf(text.cell);
+    // Options about the text of tables do not apply to a file that was converted to one.
+    const format = purpose === 'ratings' ? purpose : ('csv' as const);
+    const form: FileForm | undefined = text.table && { ...text.table, format };
+    const how = { ...asked, ...form, encoding: opening.encoding, text: given.get(path) };
+    const result = await session.ask({ ...how, kind: 'probe', path, place, known });
+    if (result.kind === 'wrapped') {
+      await open(session, path, { ...result, arrays, purpose });
+      continue;
+    }
+    text.last = result.probe;
+    const isTexts = labelledTexts.some((was) => text.was.has(was));
+    const probe = { ...result.probe, ...(isTexts && { isTexts }) };
+    const packing = packings.find((name) => [...text.was].join() === name);
+    const isElsewhere = place !== files.homeOf(path);
+    return { probe, size, known, ...(isElsewhere && { place }), ...(packing && { packing }) };
+  }
+  throw new SystemError('ERR_DATA', `${path}: more than ${LAYERS_MAX} wrappings; unpack it first`);
 }
 
 /** Bytes of the file at `path`; undefined for a source without a size, which is received first. */
@@ -79,86 +134,6 @@ async function sizeAt({ files, control, tell, given }: Session, path: string) {
     files.alias(path, to.place);
   }
   return undefined;
-}
-
-/**
- * Makes a table of texts with a file each, which takes the place of `path`. `names`: of the columns behind the text.
- * Messages name the files that are left out.
- */
-export async function gatherTexts(
-  session: Session,
-  path: string,
-  {
-    names,
-    files,
-    left,
-  }: {
-    readonly names: readonly string[];
-    readonly files: readonly TextFile[];
-    readonly left: readonly string[];
-  },
-): Promise<void> {
-  const { files: places, texts, control, tell } = session;
-  const { writeTexts } = await import('./text-folder.ts');
-  const { place: to } = await places.scratch.create();
-  const guessed = await writeTexts({ path, to, control }, names, files, session);
-  places.alias(path, to);
-  texts.opened(path, { was: TEXTS, content: 'table', names: true, notes: [] });
-  const each = 'each was read in the encoding that suits its words; --encoding names one';
-  if (guessed > 0) tell({ text: `${guessed} documents are not UTF-8; ${each}`, doubt: true });
-  const some = someOf(left);
-  if (left.length > 0) tell({ text: `left out, for they are no texts: ${some}`, doubt: true });
-}
-
-/** Makes a table of a folder with texts, if `path` is one. */
-async function openFolder(session: Session, path: string, asked: Asked): Promise<void> {
-  const { files, given } = session;
-  const { purpose, format = 'csv', columns } = asked;
-  if (purpose !== 'samples' || format !== 'csv' || given.has(path)) return;
-  if (files.placeOf(path) !== files.homeOf(path) || !(await isFolder(path))) return;
-  const { textsIn } = await import('./text-folder.ts');
-  const found = await textsIn(path, columns !== undefined);
-  if (found !== undefined) await gatherTexts(session, path, { names: ['class'], ...found });
-}
-
-/** Settings of a file that was converted to a table. Options about the text of tables do not apply to it. */
-function tableAt({ texts }: Session, path: string, { purpose }: Asked): Partial<Asked> {
-  const table = texts.tableOf(path);
-  return table === undefined ? {} : { ...table, format: purpose === 'ratings' ? purpose : 'csv' };
-}
-
-async function lookAt(session: Session, path: string, asked: Asked): Promise<Look> {
-  const { files, texts, opening } = session;
-  const text = session.given.get(path);
-  await openFolder(session, path, asked);
-  const size = await sizeAt(session, path);
-  for (let layer = 0; layer <= LAYERS_MAX; layer++) {
-    const odd = texts.oddOf(path);
-    const last = texts.lastOf(path);
-    if (odd !== 0 && last !== undefined) {
-      const { shape } = last;
-      const broken = (odd & oddity.oddQuotes) !== 0 && shape?.kind === 'csv';
-      const delimiter = broken ? { delimiter: shape.delimiter } : {};
-      await open(session, path, { wrapping: 'text', ...delimiter });
-    }
-    const place = files.placeOf(path);
-    const known = bitsOf(texts.cellOf(path));
-    const { encoding } = opening;
-    const how = { ...asked, ...tableAt(session, path, asked), encoding, text };
-    const result = await session.ask({ ...how, kind: 'probe', path, place, known });
-    if (result.kind === 'wrapped') {
-      const { kind: _, ...wrapped } = result;
-      await open(session, path, { ...wrapped, arrays: asked.arrays, purpose: asked.purpose });
-      continue;
-    }
-    texts.remember(path, result.probe);
-    const isTexts = texts.wasOf(path).some((was) => labelledTexts.includes(was));
-    const probe = { ...result.probe, ...(isTexts && { isTexts }) };
-    const packing = packings.find((name) => texts.wasOf(path).join() === name);
-    const isElsewhere = place !== files.homeOf(path);
-    return { probe, size, known, ...(isElsewhere && { place }), ...(packing && { packing }) };
-  }
-  throw new SystemError('ERR_DATA', `${path}: more than ${LAYERS_MAX} wrappings; unpack it first`);
 }
 
 /**
@@ -184,7 +159,7 @@ async function withLabels(
   if (looks.length !== 2 || own?.kind !== 'csv' || other?.kind !== 'csv') return looks;
   const { files, texts } = session;
   const { path } = data!;
-  if (texts.wasOf(path).includes(JOINED)) return looks.slice(0, 1);
+  if (texts.of(path).was.has(JOINED)) return looks.slice(0, 1);
   const column = labelsIn(other, own);
   const areNamed = own.hasHeader && other.hasHeader;
   const isNext =

@@ -12,6 +12,8 @@ import { classFolder, partsOf, refuseParts, textColumn } from './parts.ts';
 import { namedFiles, type NamedFile } from './paths.ts';
 import type { Cell } from './tables/cells.ts';
 import { errorAt } from '../parse/codes.ts';
+import type { Note, OpenTask } from '../tasks.ts';
+import { someOf } from '../lists.ts';
 
 /** Files that are not texts, but data or a program. */
 const others = /\.(csv|tsv|jsonl?|xlsx?|parquet|arff|libsvm|svm|npy|npz|idx|gz|zip|py|ipynb|xml)$/i;
@@ -24,18 +26,21 @@ function kindOf({ path }: NamedFile): 'text' | 'image' | 'other' {
   return isBinary(head) ? 'other' : 'text';
 }
 
-/** A file with a text, and the cells that stand behind the text in its row. */
-export type TextFile = { readonly path: string; readonly cells: readonly Cell[] };
+/** Files with a text each. */
+export type TextFiles = {
+  /** Names of the columns behind the text, and the cells that each file has in them. */
+  readonly names: readonly string[];
+  readonly files: readonly { readonly path: string; readonly cells: readonly Cell[] }[];
+  /** Names of files that are left out. */
+  readonly left: readonly string[];
+};
 
 /**
  * The texts of a folder with their classes, and the names of files that are not texts; undefined for a folder of images or
  * tables. `known`: a model was trained on such texts, and these need no classes. @throws ERR_DATA for a folder that has
  * parts
  */
-export async function textsIn(
-  folder: string,
-  known: boolean,
-): Promise<{ readonly files: readonly TextFile[]; readonly left: readonly string[] } | undefined> {
+export async function textsIn(folder: string, known: boolean): Promise<TextFiles | undefined> {
   const all = await namedFiles([folder]);
   const isInFolder = ({ name }: NamedFile) => classFolder(name) !== undefined;
   const folders = new Set(all.map(({ name }) => classFolder(name)));
@@ -53,6 +58,7 @@ export async function textsIn(
   if (kinds.includes('image')) return undefined;
   const others = files.filter((_, i) => kinds[i] === 'other');
   return {
+    names: ['class'],
     files: files.flatMap(({ path }, i) =>
       kinds[i] === 'text' ? [{ path, cells: [classes[i]] }] : [],
     ),
@@ -71,20 +77,16 @@ function checkLength(path: string, text: string): void {
 /** Number of files that are read at the same time. */
 const TOGETHER = 16;
 
-/**
- * Writes a table with a row for each text. `names`: of the columns behind the text. Returns the number of texts whose
- * encoding was guessed.
- */
+/** Writes a table with a row for each text. Returns notes on guessed encodings, and on files that are left out. */
 export async function writeTexts(
-  task: Parameters<typeof withOutput>[0],
-  names: readonly string[],
-  files: readonly TextFile[],
-  { files: places, opening }: Pick<Session, 'files' | 'opening'>,
-): Promise<number> {
+  { files: places, opening, control }: Session,
+  task: Pick<OpenTask, 'path' | 'to'>,
+  { names, files, left }: TextFiles,
+): Promise<Note[]> {
   let guessed = 0;
-  const read = async ({ path }: TextFile) =>
+  const read = async ({ path }: { path: string }) =>
     documentAt(path, await places.fetched(path), opening.encoding);
-  await withOutput(task, async (output) => {
+  await withOutput({ ...task, control }, async (output) => {
     output.row([textColumn, ...names]);
     for (let at = 0; at < files.length; at += TOGETHER) {
       const some = files.slice(at, at + TOGETHER);
@@ -96,5 +98,9 @@ export async function writeTexts(
       }
     }
   });
-  return guessed;
+  const each = 'each was read in the encoding that suits its words; --encoding names one';
+  return [
+    ...(guessed > 0 ? [`${guessed} documents are not UTF-8; ${each}`] : []),
+    ...(left.length > 0 ? [`left out, for they are no texts: ${someOf(left)}`] : []),
+  ].map((text) => ({ text, doubt: true }));
 }

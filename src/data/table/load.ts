@@ -8,10 +8,10 @@
 // Tables of plain numbers take one pass of a faster kernel: csv.ts presumes their columns.
 import { SystemError } from '../../base/errors.ts';
 import type { Labelling, SampleBlock, Storage } from '../dataset.ts';
-import { parseFiles, requireRows, type Parsed } from '../load/files.ts';
+import { parseFiles, type Parsed } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
 import { numberGroups, classesOf } from '../load/classes.ts';
-import { fetchRows, ownRows } from '../load/shares.ts';
+import { ownRows, shareOf } from '../load/shares.ts';
 import { houseRows, type Sampled } from '../load/housing.ts';
 import { denseBlocks, denseLayout, sketched } from '../load/text-samples.ts';
 import { lacksLabel } from '../missing.ts';
@@ -269,9 +269,7 @@ async function parseRows(
   const counted = await parseFiles(session, plans, 'shared');
   // One number that is no byte, on any host, makes all later chunks f32.
   if (!counted.bytesOnly) session.setWide();
-  const parsed = await fetchRows(session, counted);
-  requireRows(parsed.rows, probes[0].path);
-  return { session, parsed, needsLabel };
+  return { session, parsed: await shareOf(session, plans, counted), needsLabel };
 }
 
 const lackingIn = ({ placing: { label }, schema: { targets } }: Studied): string =>

@@ -504,7 +504,7 @@ export async function adopt(
   const { columns, noRows, doubts: odd } = withoutTotals(await profile(session, probes, look));
   const before = { decimal: schema.decimal, dayFirst: schema.dayFirst };
   const habits = habitsOf(columns, table, { delimiter: shape.delimiter, before });
-  const typed = session.texts.tableOf(first.path) !== undefined;
+  const typed = session.texts.of(first.path).table !== undefined;
   const features = allColumns(schema).flatMap((feature, i): FilePlacing['features'] => {
     const field = matched.fields[i] ?? 0;
     if (field < 0) return [];
