@@ -1,4 +1,5 @@
-// Sums, extremes and groups of short lists: the answers of tasks, and the cells of a few lines.
+// Sums, extremes and groups of short lists, such as the answers of tasks, and lists of numbers for kernels.
+import type { Arena } from '../memory/arena.ts';
 
 type Of<T> = (item: T) => number;
 
@@ -43,3 +44,17 @@ export function groupsOf<T, Key>(items: Iterable<T>, keyOf: (item: T) => Key): M
 /** The first texts of a list, for a message: `a, b, …`. */
 export const someOf = (texts: readonly string[], most = 5): string =>
   texts.slice(0, most).join(', ') + (texts.length > most ? ', …' : '');
+
+/** Copies numbers into the arena as i32; returns their place. */
+export function placeIntegers(arena: Arena, numbers: ArrayLike<number>): number {
+  const at = arena.allocate(numbers.length * 4);
+  arena.i32.set(numbers, at / 4);
+  return at;
+}
+
+/** The place of `count` new i32 of one value. */
+export function filledWith(arena: Arena, count: number, value: number): number {
+  const at = arena.allocate(count * 4);
+  arena.i32.fill(value, at / 4, at / 4 + count);
+  return at;
+}

@@ -14,7 +14,7 @@ import { isFolder, namedFiles, type NamedFile } from './open/paths.ts';
 import { isPipe } from './open/pipe.ts';
 import { probeFiles, requireFormat } from './load/files.ts';
 import { withSession, type Host, type Session } from './load/session.ts';
-import type { CsvShape, Format, Probe } from './probe/shapes.ts';
+import type { CsvShape, Format, Probes } from './probe/shapes.ts';
 import type { CorpusFacts, CorpusOptions } from './corpus/options.ts';
 
 export type { LoadedCorpus } from './corpus/finish.ts';
@@ -105,7 +105,7 @@ const listFiles = (
   });
 
 /** The files, and whether they have counts of words. */
-type Input = { readonly areCounts: boolean; readonly probes: readonly [Probe, ...Probe[]] };
+type Input = { readonly areCounts: boolean; readonly probes: Probes };
 
 async function inputOf(
   session: Session,

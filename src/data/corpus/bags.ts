@@ -3,7 +3,7 @@
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { BagRules } from '../parse/rules.ts';
-import type { BagShape, MtxShape, Probe } from '../probe/shapes.ts';
+import type { BagShape, MtxShape, Probe, Probes } from '../probe/shapes.ts';
 import { mtxTriples, placeCoordinates } from '../load/coordinates.ts';
 import { parseFiles, requireRows, type FilePlan } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
@@ -33,7 +33,7 @@ const counts = {
 
 type Loading = {
   readonly session: Session;
-  readonly probes: readonly [Probe, ...Probe[]];
+  readonly probes: Probes;
   readonly options: CorpusOptions;
   readonly vocabulary: readonly string[];
 };
@@ -251,7 +251,7 @@ async function loadCounts({ session, probes, options, ...loading }: Loading): Pr
 
 export async function loadBags(
   session: Session,
-  probes: readonly [Probe, ...Probe[]],
+  probes: Probes,
   options: CorpusOptions,
 ): Promise<RawCorpus> {
   const vocabulary = await vocabularyOf(session, options.vocabulary);

@@ -1,7 +1,7 @@
 // Corpora from texts: a line a document, or a field of a delimited line.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import type { CsvShape, Probe } from '../probe/shapes.ts';
+import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
 import type { TextRules } from '../parse/rules.ts';
 import { parseFiles, type FilePlan } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
@@ -101,7 +101,7 @@ function planOf(probe: Probe, { forms, dates, ...reading }: Reading): FilePlan {
 /** Lines, or fields of lines. */
 async function readLines(
   session: Session,
-  probes: readonly [Probe, ...Probe[]],
+  probes: Probes,
   reading: Omit<Reading, 'forms' | 'dates'>,
 ) {
   const { options } = reading;
@@ -169,7 +169,7 @@ async function phrasesOf(
 
 export async function loadTexts(
   session: Session,
-  probes: readonly [Probe, ...Probe[]],
+  probes: Probes,
   options: CorpusOptions,
 ): Promise<RawCorpus> {
   const known = await knownWords(session, options);

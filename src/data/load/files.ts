@@ -21,7 +21,7 @@ import {
   type Sink,
   type Source,
 } from '../tasks.ts';
-import type { Format, Probe } from '../probe/shapes.ts';
+import type { Format, Probe, Probes } from '../probe/shapes.ts';
 import type { Rules } from '../parse/rules.ts';
 import { sizeOf } from './borrowed.ts';
 import type { Session } from './session.ts';
@@ -111,7 +111,7 @@ export async function probeFiles(
   session: Session,
   paths: readonly string[],
   ask: Asked,
-): Promise<readonly [Probe, ...Probe[]]> {
+): Promise<Probes> {
   if (paths.length === 0) throw new SystemError('ERR_CONFIG', 'no data file was named');
   const [first, ...others] = await lookAtAll(session, paths, ask);
   assert(first !== undefined, 'every path has a probe');

@@ -11,6 +11,7 @@ import type { IdTexts } from '../dataset.ts';
 import { idsCell } from '../parse/ids.ts';
 import { spanMax } from '../probe/ratings.ts';
 import { withSession, type Host, type Session } from './session.ts';
+import { filledWith } from '../lists.ts';
 
 /** One side of a block: n numbers at `at`. */
 export type IdColumn = { readonly n: number; readonly at: number };
@@ -19,42 +20,29 @@ export type IdColumn = { readonly n: number; readonly at: number };
 export type Numbered = {
   readonly size: number;
   readonly base: number;
-  readonly texts?: IdTexts;
+  readonly texts?: IdTexts | undefined;
 };
 
-const nothing = { at: 0, bytes: 0, count: 0 } as const;
-
-/** An empty table, or one with the ids of the training data that accepts no others. */
-export async function openTable(
-  session: Session,
-  known: { readonly size: number; readonly texts: IdTexts } | undefined,
-): Promise<number> {
+/** An empty table, or one with the texts of the training data's ids that accepts no others. */
+export async function openTable(session: Session, known?: Omit<Numbered, 'base'>): Promise<number> {
   const { table = 0, at = 0, bytes = 0 } = known?.texts ?? {};
   if (table !== 0) return table;
-  const lines = known === undefined ? nothing : { at, bytes, count: known.size };
-  const complete = known !== undefined;
+  const complete = known?.texts !== undefined;
+  const lines = { at, bytes, count: complete ? known.size : 0 };
   return (await session.ask({ kind: 'ids', table: 0, lines, complete })).table;
 }
 
-function headOf({ arena }: Session, table: number): Int32Array {
-  return arena.i32.subarray(table / 4, table / 4 + 16);
-}
+const cellsOf = ({ arena }: Session, table: number) =>
+  arena.i32.subarray(table / 4, table / 4 + 16);
 
 export const entriesOf = (session: Session, table: number): number =>
-  headOf(session, table)[idsCell.entries] ?? 0;
+  cellsOf(session, table)[idsCell.entries] ?? 0;
 
 /** Room for the number of every entry; the kernels find it in the table's head. */
-function placeNumbers({ arena, ...session }: Session, table: number): number {
-  const head = headOf({ arena, ...session }, table);
-  const entries = head[idsCell.entries] ?? 0;
-  const numbers = arena.allocate(entries * 4);
-  arena.i32.fill(-1, numbers / 4, numbers / 4 + entries);
-  head[idsCell.numbers] = numbers;
+function placeNumbers(session: Session, table: number): number {
+  const numbers = filledWith(session.arena, entriesOf(session, table), -1);
+  cellsOf(session, table)[idsCell.numbers] = numbers;
   return numbers;
-}
-
-async function rename(session: Session, columns: readonly IdColumn[], map: number): Promise<void> {
-  await session.steps(columns.map(({ n, at }) => ({ op: 'i32_remap', n, map, from: at, to: at })));
 }
 
 /** Replaces entries by their integers minus `base`; −1 for unknown ones. */
@@ -64,32 +52,21 @@ export async function useIntegers(
   columns: readonly IdColumn[],
   { base, size: count }: Pick<Numbered, 'base' | 'size'>,
 ): Promise<void> {
-  const numbers = placeNumbers(session, table);
+  const map = placeNumbers(session, table);
   await session.steps([{ op: 'ids_values', table, base, count }]);
-  await rename(session, columns, numbers);
+  await session.steps(columns.map(({ n, at }) => ({ op: 'i32_remap', n, map, from: at, to: at })));
 }
 
 /** The texts of a table, in the order of their numbers. */
 async function textsOf(session: Session, table: number): Promise<IdTexts> {
   const { arena } = session;
-  const head = headOf(session, table);
+  const head = cellsOf(session, table);
   const [entries = 0, bytes = 0] = [head[idsCell.entries], head[idsCell.bytes]];
   const order = arena.allocate(entries * 4);
   const at = arena.allocate((bytes >>> 0) + entries);
   const [written = 0] = await session.steps([{ op: 'ids_texts', table, order, to: at }]);
   head[idsCell.complete] = 1;
   return { at, bytes: written >>> 0, table };
-}
-
-/** Numbers entries as they come in the columns, one after the other. */
-async function numberInOrder(
-  session: Session,
-  table: number,
-  columns: readonly IdColumn[],
-): Promise<void> {
-  const { control, spill } = session;
-  const steps = columns.map(({ n, at }) => ({ op: 'ids_number', n, table, x: at }) as const);
-  await session.ask({ kind: 'steps', control, steps, spill });
 }
 
 /** Turns the entries in `columns`, which are in file order, into numbers. */
@@ -99,7 +76,7 @@ export async function numberIds(
   columns: readonly IdColumn[],
   ratings: number,
 ): Promise<Numbered> {
-  const head = headOf(session, table);
+  const head = cellsOf(session, table);
   const [areIntegers = 0] = await session.steps([{ op: 'ids_integers', table }]);
   const [base = 0, highest = -1] = [head[idsCell.lowest], head[idsCell.highest]];
   const span = highest - base + 1;
@@ -108,7 +85,9 @@ export async function numberIds(
     return { size: span, base };
   }
   placeNumbers(session, table);
-  await numberInOrder(session, table, columns);
+  // One task: entries are numbered as they come in the columns, one after the other.
+  const steps = columns.map(({ n, at }) => ({ op: 'ids_number', n, table, x: at }) as const);
+  await session.ask({ kind: 'steps', control: session.control, steps, spill: session.spill });
   const size = head[idsCell.given] ?? 0;
   return { size, base: 0, texts: await textsOf(session, table) };
 }

@@ -8,7 +8,7 @@ import { SystemError } from '../../base/errors.ts';
 import { denseBlock, plainSamples, type SampleBlock } from '../dataset.ts';
 import { quoted, errorAt } from '../parse/codes.ts';
 import type { CsvRules } from '../parse/rules.ts';
-import type { MtxShape, Probe } from '../probe/shapes.ts';
+import type { MtxShape, Probe, Probes } from '../probe/shapes.ts';
 import type { Sink, Step } from '../tasks.ts';
 import { entriesBefore, mtxTriples, placeCoordinates } from './coordinates.ts';
 import { parseFiles, type FilePlan } from './files.ts';
@@ -167,7 +167,7 @@ async function noLabels(session: Session, rows: number, options: SamplesOptions)
 /** Matrix Market: a design matrix, then its labels, unless the rows need none. */
 export async function loadMtx(
   session: Session,
-  probes: readonly [Probe, ...Probe[]],
+  probes: Probes,
   options: SamplesOptions,
 ): Promise<LoadedSamples> {
   const [matrix, vector] = probes;

@@ -1,11 +1,14 @@
-// Rules for the lines of a file of ratings, for its parse tasks.
+// Rules for the lines of a file of ratings, for its parse tasks, and the lines that they leave out.
 import { assert } from '../../base/assert.ts';
-import { quoted, errorAt } from '../parse/codes.ts';
+import { quoted, errorAt, code } from '../parse/codes.ts';
 import type { Probe, RatingsShape } from '../probe/shapes.ts';
-import type { FilePlan } from './files.ts';
+import { violationError, type FilePlan, type Parsed } from './files.ts';
 import type { Session } from './session.ts';
-import type { RatingsOptions } from './rating-options.ts';
+import type { RatingsOptions, RatingsFacts } from './rating-options.ts';
 import { knownTask } from '../table/codes.ts';
+import type { NamedRules } from '../parse/rules.ts';
+import { openTable, type Numbered } from './ids.ts';
+import { mtxTriples } from './coordinates.ts';
 
 const anyInteger = 2 ** 31 - 2;
 
@@ -14,8 +17,9 @@ export function shapeOf(probe: Probe): RatingsShape {
   return probe.shape;
 }
 
-/** True if the ids are integers, as far as the beginnings of the files show. */
-export const arePlain = (probes: readonly Probe[]): boolean =>
+/** True if the ids are integers, as far as the beginnings of the files and the training data show. */
+export const haveIntegers = (probes: readonly Probe[], { like }: RatingsOptions): boolean =>
+  (like?.userIds ?? like?.itemIds) === undefined &&
   probes.every((probe) => probe.shape?.kind === 'mtx' || shapeOf(probe).plain);
 
 /** True if a file has only users and items. */
@@ -45,6 +49,7 @@ const separators: Readonly<Record<string, 'blanks' | '::' | undefined>> = {
 
 /** Fields in the usual order, and ids that are integers. */
 export function integerPlan(probe: Probe, options: RatingsOptions): FilePlan {
+  if (probe.format === 'mtx') return mtxTriples(probe);
   const separator = separators[String.fromCharCode(shapeOf(probe).delimiter)];
   return {
     probe,
@@ -62,68 +67,90 @@ export function integerPlan(probe: Probe, options: RatingsOptions): FilePlan {
   };
 }
 
-type Tables = { readonly users: number; readonly items: number };
-type Timed = RatingsOptions & { readonly timed: boolean };
-
-/** A table of the texts that a file has in place of ratings; 0: none. */
-async function openMarks(session: Session, { shape }: Probe): Promise<number> {
-  if (shape?.kind !== 'ratings' || shape.marks.length === 0) return 0;
-  return session.ask(knownTask(shape.marks.map(([text, value]) => [text, 0, 0, value])));
-}
-
-/** Fields in any order, ids of any kind, whose numbers are those of `tables`. `timed`: keeps the times of ratings. */
+/**
+ * Fields in any order, and ids of any kind, which `tables` number: those of the users and of the items. `timed`: keeps
+ * the times of ratings.
+ */
 export async function namedPlans(
   session: Session,
   probes: readonly Probe[],
-  tables: Tables,
-  options: Timed,
-): Promise<FilePlan[]> {
+  options: RatingsOptions,
+  timed: boolean,
+) {
+  const { like, everyLine } = options;
+  const users = await openTable(session, like && sideIn(like, 'user'));
+  const items = await openTable(session, like && sideIn(like, 'item'));
   const plans: FilePlan[] = [];
-  for (const probe of probes) {
-    plans.push(namedPlan(probe, { ...tables, marks: await openMarks(session, probe) }, options));
-  }
-  return plans;
-}
-
-function namedPlan(
-  file: Probe,
-  tables: Tables & { readonly marks: number },
-  options: Timed,
-): FilePlan {
-  const probe = asNamed(file);
-  const { delimiter, comment, fields, columns, time } = shapeOf(probe);
-  const { user, item } = columns;
-  const rating = ratingField(probe, options);
-  return {
-    probe,
-    rules: {
+  for (const file of probes) {
+    const probe = asNamed(file);
+    const { delimiter, comment, fields, columns, time, marks: texts } = shapeOf(probe);
+    const known = knownTask(texts.map(([text, value]) => [text, 0, 0, value]));
+    const rules: NamedRules = {
       kind: 'named',
       delimiter,
       comment,
       fields,
-      userField: user,
-      itemField: item,
-      valueField: rating,
-      timeField: options.timed ? time : -1,
-      lenient: options.everyLine !== true && file.shape?.kind === 'ratings',
-      ...tables,
-    },
-  };
+      userField: columns.user,
+      itemField: columns.item,
+      valueField: ratingField(probe, options),
+      timeField: timed ? time : -1,
+      lenient: everyLine !== true && file === probe,
+      marks: texts.length === 0 ? 0 : await session.ask(known),
+      users,
+      items,
+    };
+    plans.push({ probe, rules });
+  }
+  return { plans, tables: { user: users, item: items } };
 }
+
+export type Side = 'user' | 'item';
+
+/** The users or the items of the training data. */
+export const sideIn = (like: RatingsFacts, side: Side): Numbered => {
+  return { size: like[`${side}s`], base: like[`${side}Base`], texts: like[`${side}Ids`] };
+};
 
 /** Entries of a Matrix Market file as a file of ratings: for models that know ids by text. */
 function asNamed(probe: Probe): Probe {
   if (probe.shape?.kind !== 'mtx') return probe;
   const columns = { user: 0, item: 1, rating: probe.shape.pattern ? -1 : 2 };
-  const facts = {
-    delimiter: 32,
-    comment: 37,
-    fields: 3,
-    names: [],
-    notes: [],
-    plain: false,
-    time: -1,
-    marks: [],
-  };
-  return { ...probe, shape: { kind: 'ratings', columns, ...facts } };
+  const form = { delimiter: 32, comment: 37, fields: 3, columns, time: -1, plain: false };
+  return { ...probe, shape: { kind: 'ratings', ...form, names: [], notes: [], marks: [] } };
+}
+
+/** Share of all lines that may be unreadable. Among `oneIn` lines or more, one unreadable line is always allowed. */
+const wrongMax = 0.01;
+const oneIn = 20;
+/** Share of all lines that may lack a cell: with more such lines the column is probably the wrong one. */
+const gapsMax = 0.5;
+
+/** The error of the first line that was left out; of the first unreadable line, if there is one. */
+function firstOf(plans: readonly FilePlan[], results: Parsed['results']) {
+  const found = plans.flatMap((plan, i) => {
+    let before = 0;
+    return (results[i] ?? []).flatMap(({ left, lines }) => {
+      before += lines;
+      return left === undefined ? [] : [{ plan, before: before - lines, left }];
+    });
+  });
+  const { plan, before, left } =
+    found.find((one) => one.left.code !== code.emptyField) ?? found[0]!;
+  return violationError(plan, before, left);
+}
+
+/** Reports the lines that were left out: `broken` of them lack a cell, the others are unreadable. @throws ERR_DATA if they are too many */
+export function leftOut(
+  plans: readonly FilePlan[],
+  { results, rows, dropped, broken }: Pick<Parsed, 'results' | 'rows' | 'dropped' | 'broken'>,
+): readonly string[] {
+  if (dropped === 0) return [];
+  const error = firstOf(plans, results);
+  const [all, wrong] = [rows + dropped, dropped - broken];
+  const most = Math.max(all >= oneIn ? 1 : 0, wrongMax * all);
+  if (wrong > most || broken >= gapsMax * all) throw error;
+  const count = (n: number) => (n === 1 ? '1 line is left out' : `${n} lines are left out`);
+  const gaps = `${plans[0]?.probe.path}: ${count(broken)}: a user, an item or a rating is missing`;
+  const others = `${count(wrong)}${wrong === 1 ? '' : ', the first'}: ${error.message}`;
+  return [...(broken > 0 ? [gaps] : []), ...(wrong > 0 ? [others] : [])];
 }

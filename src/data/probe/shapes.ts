@@ -131,3 +131,6 @@ export type Probe = {
 
 /** A text of the rating column, and its rating; NaN: not rated. */
 export type Mark = readonly [text: string, value: number];
+
+/** The probes of the files of a load. */
+export type Probes = readonly [Probe, ...Probe[]];

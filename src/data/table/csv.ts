@@ -4,7 +4,7 @@ import type { Session } from '../load/session.ts';
 import { requireStorage } from '../load/text-samples.ts';
 import { lacksLabel } from '../missing.ts';
 import { isMoment, isNumber } from '../probe/cells.ts';
-import type { CsvShape, Probe } from '../probe/shapes.ts';
+import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
 import { findColumn, namedColumns, requireSameColumns } from './find-columns.ts';
 import { areParts } from './judge.ts';
 import { labelChoice, labelDoubt } from './label.ts';
@@ -18,8 +18,6 @@ import { fieldsOf } from './targets.ts';
 import type { LoadedSamples, SamplesFacts, SamplesOptions } from '../load/sample-options.ts';
 import { errorAt } from '../parse/codes.ts';
 import { upTo } from '../lists.ts';
-
-type Probes = readonly [Probe, ...Probe[]];
 
 /** True if the last column may not be the one to predict: then the full examination chooses the label. */
 function isOpenLabel(

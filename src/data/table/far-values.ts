@@ -4,7 +4,8 @@ import type { Session } from '../load/session.ts';
 import { distinctNumbers, plainRange, type ColumnFacts } from './facts.ts';
 import { nameOf } from './names.ts';
 import { hasIntegers } from './numbers.ts';
-import { profile, type Probes } from './profile.ts';
+import { profile } from './profile.ts';
+import type { Probes } from '../probe/shapes.ts';
 
 const CODE = /^-?(9{2,}|8{2,}|7{2,})(\.0+)?$|^-[19](\.0+)?$/;
 /** Codes that are worth another look at the table before a training. */

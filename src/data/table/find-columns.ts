@@ -2,7 +2,7 @@
 import { refuse, SystemError } from '../../base/errors.ts';
 import { didYouMean } from '../../base/suggest.ts';
 import { quoted, errorAt } from '../parse/codes.ts';
-import type { CsvShape, Probe } from '../probe/shapes.ts';
+import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
 import { folded } from './rewritten-names.ts';
 import { someOf } from '../lists.ts';
 
@@ -96,6 +96,6 @@ function requireLike(first: Probe, other: Probe): void {
 }
 
 /** Files that follow one another have the same columns in the same order. @throws ERR_DATA */
-export function requireSameColumns([first, ...others]: readonly [Probe, ...Probe[]]): void {
+export function requireSameColumns([first, ...others]: Probes): void {
   for (const other of others) requireLike(first, other);
 }

@@ -5,10 +5,10 @@ import { codesOf } from './codes.ts';
 import { cellDoubts, totals } from './doubts.ts';
 import { planRows } from './load.ts';
 import { textsFor } from './parts.ts';
-import type { Probes } from './profile.ts';
 import { placeOf, type NumberColumn } from './schema.ts';
 import type { Examined } from './study.ts';
 import type { TableOptions } from '../load/sample-options.ts';
+import type { Probes } from '../probe/shapes.ts';
 
 /** The numbers of a column: dates are days since 1970. */
 export type Measured = {

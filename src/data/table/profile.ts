@@ -3,12 +3,11 @@ import { parseFiles, requireRows, type FilePlan } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
 import { chunksTogether } from '../parse/profile.ts';
 import type { Rules } from '../parse/rules.ts';
-import type { CsvShape, Probe } from '../probe/shapes.ts';
+import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
 import { gatherFacts, type ColumnFacts } from './facts.ts';
 import { knownCodes, knownTask } from './codes.ts';
 import { upTo } from '../lists.ts';
 
-export type Probes = readonly [Probe, ...Probe[]];
 export const shapeOf = (probe: Probe) => probe.shape as CsvShape;
 
 export const plansOf = (probes: Probes, rules: (shape: CsvShape) => Rules): FilePlan[] =>
