@@ -14,6 +14,7 @@
 import type { LoadedPart } from './rows/loaded.ts';
 import type { Schema } from './table/schema.ts';
 import type { SpillFile } from './spill/places.ts';
+import { upTo } from './lists.ts';
 
 export type Storage = 'u8' | 'f32' | 'csr';
 
@@ -66,6 +67,18 @@ export const denseBlock = (own: Pick<SampleBlock, 'rows' | 'target' | 'x'>): Sam
   value: 0,
   ...own,
 });
+
+/** Dense rows from `x` on, `strideBytes` apart, in blocks of `most` rows. Their labels begin at `target`. */
+export function denseRows(
+  { rows, target, x }: Pick<SampleBlock, 'rows' | 'target' | 'x'>,
+  strideBytes: number,
+  most: number,
+): SampleBlock[] {
+  return upTo(Math.ceil(rows / most)).map((i) => {
+    const places = { target: target + i * most * 4, x: x + i * most * strideBytes };
+    return denseBlock({ rows: Math.min(most, rows - i * most), ...places });
+  });
+}
 
 /**
  * Shape of samples that are images: the columns are pixels by rows, the channels of a pixel side by side, so that

@@ -11,6 +11,7 @@ import {
   leftOut,
   haveIntegers,
   sideIn,
+  type Side,
 } from './load/rating-plans.ts';
 import { withSession, type Host, type Session } from './load/session.ts';
 import { completed } from './load/shares.ts';

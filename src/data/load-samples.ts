@@ -2,6 +2,7 @@
 //
 //   main thread: probe ──> tasks by chunk ──> merge labels, base, storage ──> steps over the blocks
 //   pool:        head      parse kernels                                      renumber, widen
+import { attempt } from '../base/attempt.ts';
 import { unreachable } from '../base/assert.ts';
 import { SystemError } from '../base/errors.ts';
 import { headOf } from './bytes.ts';
@@ -13,6 +14,7 @@ import { cellName, ownColumns, type Schema } from './table/schema.ts';
 import type { Format, Probe } from './probe/shapes.ts';
 import type { SamplesOptions, LoadedSamples } from './load/sample-options.ts';
 import type { Arrays } from './tasks.ts';
+import { sumOf } from './lists.ts';
 
 export type { Host, Watch } from './load/session.ts';
 
@@ -47,12 +49,9 @@ const HEAD_BYTES = 256;
 
 /** True if a file is an array of NumPy with one number a row: the shape stands in its first line. */
 function isVector(path: string): boolean {
-  try {
-    const text = headOf(path, HEAD_BYTES).toString('latin1');
-    return text.startsWith('\x93NUMPY') && /'shape': *\(\d+, *(1,?)?\)/.test(text);
-  } catch {
-    return false; // a folder, or an unreadable file, which reading will report
-  }
+  // Reading reports a folder, or a file that is unreadable.
+  const text = attempt(() => headOf(path, HEAD_BYTES).toString('latin1')) ?? '';
+  return text.startsWith('\x93NUMPY') && /'shape': *\(\d+, *(1,?)?\)/.test(text);
 }
 
 /** Converts arrays of NumPy. Labels may be in the second file, like those of idx. */
@@ -152,7 +151,7 @@ async function readSamples(
   });
   const [first] = probes;
   requireFormat(first.format, FORMATS, 'samples');
-  session.expect(probes.reduce((sum, probe) => sum + probe.bytes, 0));
+  session.expect(sumOf(probes, ({ bytes }) => bytes));
   checkGroup(first, options);
   checkHousing(first, first.format, options);
   tellWordless(session, first, options);

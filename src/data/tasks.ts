@@ -425,8 +425,8 @@ type Results = {
   readonly images: number;
   /** The shape of each file; null for a file that is not an image. */
   readonly measure: readonly (ImageShape | null)[];
-  /** Numbers of the files without a row, with the reasons. */
-  readonly decode: readonly { readonly file: number; readonly why: string }[];
+  /** For each file the reason why it has no row; '' if it has one. */
+  readonly decode: readonly string[];
   readonly rows: readonly Readonly<Record<'rows' | 'first' | 'nonzeros' | 'rowStart', number>>[];
   /** Answers of the steps; 0 for those without one. */
   readonly steps: readonly number[];

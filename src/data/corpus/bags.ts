@@ -16,8 +16,9 @@ import { plansOf, shapeOf } from '../table/profile.ts';
 import { mapWords, vocabularyOf } from './vocabulary.ts';
 import type { CorpusOptions } from './options.ts';
 import { errorAt } from '../parse/codes.ts';
-import { leastOf, mostOf } from '../lists.ts';
+import { leastOf, mostOf, filledWith } from '../lists.ts';
 import { parseShare } from '../load/shares.ts';
+import { labelledAt } from '../targets.ts';
 
 /** Defaults for corpora of counts, which lack these facts. */
 const counts = {
@@ -131,10 +132,9 @@ async function placeTriples(
   const ordered = inFile ? { ...rules, ordered: 0 } : rules;
   const size = { rows: documents, columns };
   const placed = await placeCoordinates(session, { ...plan, rules: ordered }, size);
-  const target = session.arena.allocate(documents * 4);
-  await session.steps([{ op: 'i32_fill', n: documents, a: -1, x: target }]);
+  const blocks = labelledAt(placed.blocks, filledWith(session.arena, documents, -1));
   let before = 0;
-  return placed.blocks.map(({ rows, value: count, ...block }): RawBlock => {
+  return blocks.map(({ rows, value: count, x: _, ...block }): RawBlock => {
     before += rows;
     if (inFile && block.nonzeros > limits.documentEntriesMax) {
       const most = `a document that is read into a file has at most ${limits.documentEntriesMax}`;
@@ -142,8 +142,7 @@ async function placeTriples(
       const found = `document ${before} has ${block.nonzeros}`;
       throw new SystemError('ERR_LIMIT', `${probe.path}: ${rule}; found ${found}`);
     }
-    const none = { names: [], dates: 0 };
-    return { ...block, ...none, count, documents: rows, target: target + (before - rows) * 4 };
+    return { ...block, count, documents: rows, names: [], dates: 0 };
   });
 }
 

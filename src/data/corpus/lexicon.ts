@@ -12,7 +12,7 @@ import { piecesOf } from './pieces.ts';
 import { isLanguage, languageOf, stopWordsIn, type Language } from './stop-words.ts';
 import { vocabularyOf } from './vocabulary.ts';
 import type { TextOptions } from './options.ts';
-import { countUp } from '../lists.ts';
+import { countUp, filledWith } from '../lists.ts';
 
 /** Default limits of a word: fewest documents that have it, and their largest share. */
 export const MIN_DOCUMENTS = 2;
@@ -165,9 +165,7 @@ export async function numberWords(
     .map(([text]) => text)
     .sort();
   const numbers = new Map(vocabulary.map((word, i) => [word, i]));
-  const entries = arena.i32[table / 4] ?? 0;
-  const map = arena.allocate(entries * 4);
-  arena.i32.fill(-1, map / 4, map / 4 + entries);
+  const map = filledWith(arena, arena.i32[table / 4] ?? 0, -1);
   for (const { entry, text } of here) arena.i32[map / 4 + entry] = numbers.get(text) ?? -1;
   const documentsWith = vocabulary.map((word) => all.get(word) ?? 0);
   return { vocabulary, documentsWith, shift: 0, map };

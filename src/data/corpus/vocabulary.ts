@@ -4,6 +4,7 @@ import { limits } from '../../base/limits.ts';
 import { quoted, errorAt } from '../parse/codes.ts';
 import { bytesOf } from '../open/document.ts';
 import type { Session } from '../load/session.ts';
+import { placeIntegers, upTo } from '../lists.ts';
 
 /** Words as they stand in a list, without blanks around them; trailing empty lines do not count. */
 function wordLines(text: string): string[] {
@@ -48,10 +49,6 @@ export function mapWords(
   { known, base }: { readonly known: readonly string[]; readonly base: number },
 ): number {
   const numbers = new Map(known.map((word, i) => [word, i]));
-  const map = Int32Array.from({ length: own.length + base }, (_, i) => {
-    return numbers.get(own[i - base] ?? '') ?? -1;
-  });
-  const at = session.arena.allocate(map.byteLength);
-  session.arena.i32.set(map, at / 4);
-  return at;
+  const map = upTo(own.length + base).map((i) => numbers.get(own[i - base] ?? '') ?? -1);
+  return placeIntegers(session.arena, map);
 }

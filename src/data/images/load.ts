@@ -7,7 +7,7 @@ import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { printable } from '../../base/printable.ts';
 import { headOf, type ByteSource } from '../bytes.ts';
-import { denseBlock, plainSamples, type ImageShape, type SampleBlock } from '../dataset.ts';
+import { plainSamples, denseRows, type ImageShape } from '../dataset.ts';
 import { isNumber } from '../probe/cells.ts';
 import { breather, fewLabels } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
@@ -18,13 +18,78 @@ import { isFolder, namedFiles, type NamedFile } from '../open/paths.ts';
 import type { DecodeTask, MeasureTask } from '../tasks.ts';
 import { converted, imageFormats, MAGIC_BYTES, otherFormat } from './header.ts';
 import type { ListedImage } from './table.ts';
-import { chooseShape, describeShapes } from './shape.ts';
 import type { LoadedSamples, SamplesOptions } from '../load/sample-options.ts';
-import { countsOf, someOf } from '../lists.ts';
+import { countsOf, someOf, sumOf, where } from '../lists.ts';
 import { classesOfSamples } from '../load/classes.ts';
 
 /** `named`: the images that a table names, in place of those in the paths. */
 type ImagesOptions = SamplesOptions & { readonly named?: readonly ListedImage[] };
+
+/** Images of one size up to this stay as they are; all others get the longer side below. */
+const KEPT_SIDE = 96;
+const USUAL_SIDE = 64;
+
+type Asked = Pick<SamplesOptions, 'imageSize' | 'like'>;
+type Size = Pick<ImageShape, 'width' | 'height'>;
+
+const sameSize = (a: Size, b: Size) => a.width === b.width && a.height === b.height;
+
+/** The images' own size if all have the same, reduced if it is large; a square for images of several sizes. */
+function usualSize(images: readonly Size[]): Size {
+  const [first = { width: USUAL_SIDE, height: USUAL_SIDE }] = images;
+  if (!images.every((image) => sameSize(image, first)))
+    return { width: USUAL_SIDE, height: USUAL_SIDE };
+  const { width, height } = first;
+  const longer = Math.max(width, height);
+  if (longer <= KEPT_SIDE) return { width, height };
+  const scaled = (side: number) => Math.max(1, Math.round((side * USUAL_SIDE) / longer));
+  return { width: scaled(width), height: scaled(height) };
+}
+
+/** The shape of the training data, else the requested one, else one that suits the images. */
+function chooseShape(
+  images: readonly ImageShape[],
+  /** Bits of the brightest pixel; 0 where all pixels are bytes. */
+  depth: number,
+  { imageSize, like }: Asked,
+): ImageShape {
+  if (like !== undefined) return shapeLike(like, imageSize);
+  const { width, height } = imageSize ?? usualSize(images);
+  const channels = images.some((one) => one.channels > 1) ? 3 : 1;
+  const image = { width, height, channels, ...(depth > 0 && { depth }) };
+  const bytes = width * height * image.channels;
+  if (bytes <= limits.chunkBytes) return image;
+  const rule = `an image has at most ${limits.chunkBytes} values (width × height × colours)`;
+  throw new SystemError('ERR_CONFIG', `--image-size ${width}x${height}: ${rule}, got ${bytes}`);
+}
+
+function shapeLike({ image }: NonNullable<Asked['like']>, asked: Asked['imageSize']): ImageShape {
+  if (image === undefined || (image.channels !== 1 && image.channels !== 3)) {
+    const rule = 'the model was not trained on images in grey or colour';
+    throw new SystemError('ERR_DATA', `${rule}; give it data like that it was trained on`);
+  }
+  if (asked === undefined || sameSize(asked, image)) return image;
+  const rule = `the model was trained on images of ${image.width} × ${image.height} pixels`;
+  throw new SystemError('ERR_CONFIG', `${rule}; leave out --image-size`);
+}
+
+/** Describes the conversion of the images. */
+function describeShapes(
+  images: readonly ImageShape[],
+  image: ImageShape,
+  { imageSize, like }: Asked,
+): string {
+  const { width, height, channels, depth } = image;
+  const scaled = images.filter((one) => !sameSize(one, image)).length;
+  const option =
+    like === undefined && imageSize === undefined ? '; --image-size names another size' : '';
+  const bits = depth === undefined ? '' : ` of ${depth} bits`;
+  const colours = channels === 1 ? 'grey' : 'colour';
+  const what = `images of ${width} × ${height} pixels in ${colours}${bits}`;
+  return scaled === 0
+    ? what
+    : `${what}: ${scaled} ${scaled === 1 ? 'was' : 'were'} scaled${option}`;
+}
 
 type Found = {
   readonly images: readonly ListedImage[];
@@ -40,9 +105,12 @@ const DECODED_BYTES = 1 << 21;
 const LOOKED_AT = 32;
 
 /** Source of a file. A file that the user named may have come through a pipe, or be in memory. */
-function sourceOf({ files, given }: Session, { path, folder }: NamedFile): ByteSource {
-  return folder === undefined ? (given.get(path) ?? files.placeOf(path)) : path;
-}
+const sourceOf = ({ files, given }: Session, { path, folder }: NamedFile): ByteSource =>
+  folder === undefined ? (given.get(path) ?? files.placeOf(path)) : path;
+
+/** The name of a file without its folders and its extension. */
+const ownName = ({ name }: NamedFile) =>
+  name.slice(name.lastIndexOf('/') + 1).replace(/\.[a-z]+$/i, '');
 
 /** Shapes of all files; null for a file that is not an image. */
 async function measure(
@@ -83,10 +151,7 @@ function foreignFormats(files: readonly NamedFile[]): string | undefined {
     const format = existsSync(path) ? otherFormat(headOf(path, MAGIC_BYTES)) : undefined;
     if (format === undefined || found.has(format)) continue;
     // Files of all classes: web/*/*.webp.
-    const between = name
-      .split('/')
-      .slice(1)
-      .map(() => '*');
+    const between = Array<string>(name.split('/').length - 1).fill('*');
     const alike = `*${extname(path)}`;
     found.set(format, folder === undefined ? path : join(folder, ...between, alike));
   }
@@ -124,9 +189,8 @@ const NUMBERED =
   /^(img|image|dsc[nf]?|pxl|photo|pic|picture|scan|screenshot|frame|file|foto|bild)s?$/i;
 
 /** The text before the number in the name of a file: cat.0.jpg, great_pyrenees_12.png. */
-function classIn({ name }: ListedImage): string | undefined {
-  const own = name.slice(name.lastIndexOf('/') + 1).replace(/\.[a-z]+$/i, '');
-  const text = /^(.*\p{L}.*?)[ ._-]*\(?\d+\)?$/u.exec(own)?.[1];
+function classIn(image: ListedImage): string | undefined {
+  const text = /^(.*\p{L}.*?)[ ._-]*\(?\d+\)?$/u.exec(ownName(image))?.[1];
   return text === undefined || NUMBERED.test(text) ? undefined : text.normalize('NFC');
 }
 
@@ -200,29 +264,24 @@ async function decode(session: Session, images: readonly ListedImage[], image: I
   const stride = strideOf(image);
   const x = arena.allocate(images.length * stride);
   const tasks: DecodeTask[] = [];
-  const firsts: number[] = [];
   for (let first = 0, last = 0; first < images.length; first = last) {
     for (let bytes = 0; last < images.length && bytes < DECODED_BYTES; last++)
       bytes += images[last]!.bytes + 4096;
     const sources = images.slice(first, last).map((one) => sourceOf(session, one));
     tasks.push({ kind: 'decode', control, sources, image, stride, x: x + first * stride });
-    firsts.push(first);
   }
-  const failed = new Map<number, Failed>();
-  for (const [i, result] of (await session.askEach(tasks)).entries()) {
-    for (const { file, why } of result) {
-      const number = firsts[i]! + file;
-      failed.set(number, { ...images[number]!, why });
-    }
-  }
-  const kept = [...images.keys()].filter((i) => !failed.has(i));
+  const reasons = (await session.askEach(tasks)).flat();
+  const kept = where(reasons, (why) => why === '');
   const breathe = breather();
   for (const [to, from] of kept.entries()) {
     if (to === from) continue;
     arena.u8.copyWithin(x + to * stride, x + from * stride, x + (from + 1) * stride);
     await breathe(stride >> 10);
   }
-  return { x, rows: kept.map((i) => images[i]!), failed: [...failed.values()] };
+  const failed = reasons.flatMap((why, i): Failed[] =>
+    why === '' ? [] : [{ ...images[i]!, why }],
+  );
+  return { x, rows: kept.map((i) => images[i]!), failed };
 }
 
 /**
@@ -249,23 +308,9 @@ async function readOwn(session: Session, { images: all, image }: Found) {
 const strideOf = ({ width, height, channels, depth }: ImageShape) =>
   Math.ceil((width * height * channels * (depth === undefined ? 1 : 4)) / 16) * 16;
 
-/** Blocks of about the same size as for other data. */
-function blocksOf(
-  { rows, x }: { readonly rows: number; readonly x: number },
-  stride: number,
-  target: number,
-): SampleBlock[] {
-  const most = Math.max(1, Math.floor(limits.chunkBytes / stride));
-  return Array.from({ length: Math.ceil(rows / most) }, (_, i) => {
-    const first = i * most;
-    const places = { target: target + first * 4, x: x + first * stride };
-    return denseBlock({ rows: Math.min(most, rows - first), ...places });
-  });
-}
-
 /** The number in the name of a folder or file: `ages/34/1.jpg`, `ages/34.jpg`. */
-function numberOf({ label, name }: ListedImage): number {
-  const text = label ?? name.slice(name.lastIndexOf('/') + 1).replace(/\.[a-z]+$/i, '');
+function numberOf(image: ListedImage): number {
+  const text = image.label ?? ownName(image);
   return isNumber(text) ? Number(text) : NaN;
 }
 
@@ -306,7 +351,7 @@ export async function loadImages(
   const found = await session.byFirst(() => look(session, paths, options));
   const { image, notes, warnings, images: all } = found;
   requireLabels(all, options);
-  session.expect(all.reduce((sum, { bytes }) => sum + bytes, 0));
+  session.expect(sumOf(all, ({ bytes }) => bytes));
   const { images, rows, x, first, failed } = await readOwn(session, found);
   const left = tellFailed(failed, images.length, all.length);
   const labels = images.map(({ label }) => (isNumeric ? undefined : label));
@@ -337,7 +382,11 @@ export async function loadImages(
       always: true,
     },
     ...(!images.some((one) => hasLabel(one, isNumeric)) && { unlabelled: true as const }),
-    blocks: blocksOf({ rows: rows.length, x }, stride, target),
+    blocks: denseRows(
+      { rows: rows.length, x, target },
+      stride,
+      Math.floor(limits.chunkBytes / stride) || 1,
+    ),
     warnings: [...warnings, ...left, ...classes.warnings],
   };
 }

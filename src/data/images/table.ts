@@ -15,6 +15,7 @@ import { splitCells } from '../probe/cells.ts';
 import { findDelimiter } from '../probe/delimiter.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';
 import { errorAt } from '../parse/codes.ts';
+import { sumOf, where } from '../lists.ts';
 
 export type ListedImage = NamedFile & { readonly label?: string };
 
@@ -77,32 +78,32 @@ function namesImages(path: string): boolean {
   return lines.some((line) => namedImage.test(line));
 }
 
-/** A row with the number of its line, from 1. */
-type Row = { readonly line: number; readonly cells: readonly string[] };
-type Rows = readonly Row[];
+const hasText = (cell: string | undefined) => (cell ?? '').trim() !== '';
 
-const filled = (cells: readonly string[]) => cells.filter((cell) => cell.trim() !== '').length;
-
-async function rowsOf(path: string, { delimiter, encoding }: SamplesOptions): Promise<Rows> {
-  const { text } = await documentAt(path, path, encoding);
-  const lines = text.split(/\r*\n|\r/);
-  const some = lines.filter((line) => line.trim() !== '').slice(0, LOOKED_AT);
-  const sign = delimiter ?? findDelimiter(some, {});
-  const rows = lines.map((line, i) => {
-    return { line: i + 1, cells: splitCells(line, sign).map((cell) => cell.normalize('NFC')) };
-  });
-  return rows.filter(({ cells }) => filled(cells) > 0);
-}
-
-/** The rows below the titles of a table. A title is a line with a single text, in a table of several columns. */
-function belowTitles(rows: Rows, find: Find): Rows {
+/** The lines of a table, from its names on. */
+async function linesOf(
+  path: string,
+  options: SamplesOptions,
+  find: Find,
+): Promise<readonly Split[]> {
+  const { text } = await documentAt(path, path, options.encoding);
+  const lines = text.normalize('NFC').split(/\r*\n|\r/);
+  const some = lines.filter(hasText).slice(0, LOOKED_AT);
+  const by = options.delimiter ?? findDelimiter(some, {});
+  const all = lines.map((line, i) => ({ line: i + 1, cells: splitCells(line, by) }));
+  const rows = all.filter(({ cells }) => cells.some(hasText));
+  // A title is a line with a single text, in a table of several columns.
+  const isWide = ({ cells }: Split) => cells.filter(hasText).length > 1;
   const isImage = (cell: string) => imageName.test(cell) || find(cell).length > 0;
-  const first = rows.findIndex(({ cells }) => filled(cells) > 1 || cells.some(isImage));
-  return rows.some(({ cells }) => filled(cells) > 1) ? rows.slice(first) : rows;
+  const first = rows.findIndex((row) => isWide(row) || row.cells.some(isImage));
+  return rows.some(isWide) ? rows.slice(first) : rows;
 }
+
+/** The cells of a line with its number, from 1. */
+type Split = { readonly line: number; readonly cells: readonly string[] };
 
 /** Number of the column with names of files; −1: the table has no such column. */
-function fileColumn(rows: Rows, find: Find): number {
+function fileColumn(rows: readonly Split[], find: Find): number {
   const some = rows.slice(1, LOOKED_AT);
   const counts = (rows[0]?.cells ?? []).map(
     (_, column) => some.filter(({ cells }) => find(cells[column] ?? '').length > 0).length,
@@ -111,37 +112,32 @@ function fileColumn(rows: Rows, find: Find): number {
   return most * 2 > some.length ? counts.indexOf(most) : -1;
 }
 
-type Columns = {
-  readonly file: number;
-  readonly names: readonly string[];
-  /** Columns with values. */
-  readonly used: readonly number[];
-};
-
-/** The columns of classes that have a 1 in their own column: image,healthy,rust; undefined for others. */
-function classColumns({ file, names, used }: Columns, rows: Rows): readonly number[] | undefined {
-  const others = used.filter((at) => at !== file);
-  const isOneOf = ({ cells }: Row) => {
-    const values = others.map((at) =>
-      /^[01](\.0+)?$/.test(cells[at] ?? '') ? Number(cells[at]) : NaN,
-    );
-    return values.reduce((sum, value) => sum + value, 0) === 1;
-  };
-  return others.length > 1 && names.length > 0 && rows.every(isOneOf) ? others : undefined;
-}
-
-/** The column to predict; −1: the table has none, undefined: the choice is ambiguous. @throws ERR_CONFIG */
-function labelColumn(
-  { file, names, used }: Columns,
-  { label = 'last' }: SamplesOptions,
-): number | undefined {
-  const others = used.filter((at) => at !== file);
-  if (label === 'last') return others.length > 1 ? undefined : (others[0] ?? -1);
-  const named = names.indexOf(label);
-  const at = named < 0 && /^\d+$/.test(label) ? Number(label) : named;
-  if (others.includes(at)) return at;
-  const rule = `--label must be one of the columns beside the images, got "${label}"`;
-  refuse(`${rule}; they are ${others.map((i) => names[i] ?? i).join(', ')}`);
+/**
+ * Reads the label of a row; null: the table has none, undefined: the choice is ambiguous. `others`: the columns with
+ * values beside the images. @throws ERR_CONFIG
+ */
+function labelsBy(
+  names: readonly string[],
+  others: readonly number[],
+  rows: readonly Split[],
+  label = 'last',
+) {
+  const cellAt =
+    (at: number) =>
+    ({ cells }: Split) =>
+      cells[at] ?? '';
+  if (label !== 'last') {
+    const at = names.includes(label) || !/^\d+$/.test(label) ? names.indexOf(label) : Number(label);
+    if (others.includes(at)) return cellAt(at);
+    const rule = `--label must be one of the columns beside the images, got "${label}"`;
+    refuse(`${rule}; they are ${others.map((i) => names[i] ?? i).join(', ')}`);
+  }
+  if (others.length < 2) return others.length === 0 ? null : cellAt(others[0]!);
+  // Classes may have a column each, with a 1 in their own: image,healthy,rust
+  const isOneOf = ({ cells }: Split) =>
+    sumOf(others, (at) => (/^[01](\.0+)?$/.test(cells[at] ?? '') ? Number(cells[at]) : NaN)) === 1;
+  if (names.length === 0 || !rows.every(isOneOf)) return undefined;
+  return ({ cells }: Split) => names[others.find((at) => Number(cells[at]) === 1)!]!;
 }
 
 /**
@@ -161,7 +157,7 @@ export async function listedImages(
   if (found?.isFile() !== true || found.size > TABLE_BYTES_MAX) return undefined;
   if (folder === undefined ? !namesImages(path) : imageName.test(path)) return undefined;
   const find = slashed(folder === undefined ? finderBeside(dirname(path)) : await finderIn(folder));
-  const rows = belowTitles(await rowsOf(path, options), find);
+  const rows = await linesOf(path, options, find);
   const file = fileColumn(rows, find);
   if (file < 0) {
     if (folder === undefined) return undefined;
@@ -174,36 +170,34 @@ export async function listedImages(
   const { header: hasNames = !imageName.test(first) && find(first).length === 0 } = options;
   const names = hasNames ? top : [];
   const listed = rows.slice(hasNames ? 1 : 0);
-  const used = [...top.keys()].filter((at) => listed.some(({ cells }) => cells[at]?.trim()));
-  const columns = { file, names, used };
-  const classes = (options.label ?? 'last') === 'last' ? classColumns(columns, listed) : undefined;
-  const label = classes === undefined ? labelColumn(columns, options) : -1;
-  if (label === undefined) {
+  const others = where(
+    top,
+    (_, at) => at !== file && listed.some(({ cells }) => hasText(cells[at])),
+  );
+  const labelOf = labelsBy(names, others, listed, options.label);
+  if (labelOf === undefined) {
     // Without a folder of images, a table with several other columns is data itself.
     if (folder === undefined && options.like?.image === undefined) {
-      const column = names[file] ?? `${file}`;
-      doubt(
-        `${path}: the images that "${column}" names are left out: the table has several other columns; ` +
-          '--label with one of them predicts it from the images',
-      );
-      return undefined;
+      const left = `${path}: the images that "${names[file] ?? file}" names are left out`;
+      const remedy = '--label with one of them predicts it from the images';
+      return void doubt(`${left}: the table has several other columns; ${remedy}`);
     }
     const rule = `${path}: one column is predicted from images, and it has several`;
     throw new SystemError('ERR_DATA', `${rule} (${names.join(', ')}); --label names it`);
   }
-  return listed.flatMap(({ line, cells }): ListedImage[] => {
-    const [image, other] = find(cells[file] ?? '');
-    const text = names[classes?.find((at) => Number(cells[at]) === 1) ?? -1] ?? cells[label] ?? '';
+  return listed.flatMap((row): ListedImage[] => {
+    const name = row.cells[file] ?? '';
+    const [image, other] = find(name);
     if (image === undefined || other !== undefined) {
       const rule =
-        image === undefined || other === undefined
+        image === undefined
           ? `there is no image of this name in ${folder ?? dirname(path)}`
-          : `it may be ${image.path} or ${other.path}: name the folder that has the images`;
-      throw errorAt(path, line, 1, rule, `"${cells[file] ?? ''}"`);
+          : `it may be ${image.path} or ${other?.path}: name the folder that has the images`;
+      throw errorAt(path, row.line, 1, rule, `"${name}"`);
     }
-    if (label < 0 && classes === undefined) return [image];
+    const label = labelOf?.(row);
+    if (label !== undefined && !lacksLabel(label)) return [{ ...image, label }];
     // As in tables, rows without a label are not used for training.
-    if (lacksLabel(text)) return options.like === undefined ? [] : [image];
-    return [{ ...image, label: text }];
+    return label !== undefined && options.like === undefined ? [] : [image];
   });
 }

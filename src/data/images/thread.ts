@@ -111,14 +111,14 @@ function scale(thread: LoaderThread, pixels: Pixels, image: ImageShape, to: numb
 export async function decodeImages(thread: LoaderThread, task: DecodeTask) {
   const { sources, control, image, stride, x } = task;
   const { decodeImage } = await import('./decode.ts');
-  const failed: { file: number; why: string }[] = [];
+  const failed = sources.map(() => '');
   for (const [file, source] of sources.entries()) {
     if (isCancelled(control)) break;
     const bytes = bytesOf(source);
     const shape = shapeIn(bytes);
     const found =
       (shape && tooLarge(shape)) ?? (await decodeImage(bytes, image.depth !== undefined));
-    if (typeof found === 'string') failed.push({ file, why: found });
+    if (typeof found === 'string') failed[file] = found;
     else {
       makeSeen(found);
       thread.kernels.bytes_zero(stride, x + file * stride);

@@ -3,7 +3,7 @@ import { inflateSync } from 'node:zlib';
 import { limits } from '../../base/limits.ts';
 import type { Pixels } from './decode.ts';
 import { unpackLzw } from './lzw.ts';
-import { tagsOf, type Tags } from './tags.ts';
+import { tagsOf, type Tags } from './header.ts';
 
 /** Samples of a picture, and of a strip or tile. */
 const cellsMax = 8 * limits.imagePixelsMax;

@@ -6,7 +6,7 @@ import { labelTexts, type Step } from '../tasks.ts';
 import { alikeText, groupAlike, foldedLabel, wholeWord } from './alike-labels.ts';
 import { breather, distinctLabels, type Parsed, type PlacedPiece } from './files.ts';
 import type { SamplesOptions } from './sample-options.ts';
-import { someOf } from '../lists.ts';
+import { someOf, placeIntegers } from '../lists.ts';
 import type { Session } from './session.ts';
 
 /** Finds the classes of labels, or takes those of the training data. `numberOf`: the class of a label; −1 for none. */
@@ -55,8 +55,7 @@ export async function renumber(
     await breathe(numbers.length);
     if (numbers.every((to, from) => to === from)) continue;
     // The cell before the map is for rows without a label, −1.
-    const at = arena.allocate(4 + 4 * numbers.length);
-    arena.i32.set([-1, ...numbers], at / 4);
+    const at = placeIntegers(arena, [-1, ...numbers]);
     steps.push({ op: 'i32_remap', n, map: at + 4, from: target, to: target });
   }
   await session.steps(steps);

@@ -9,17 +9,16 @@ import { parseFiles, type FilePlan } from './files.ts';
 import type { Session } from './session.ts';
 import { errorAt } from '../parse/codes.ts';
 import { sumOf } from '../lists.ts';
+import { allocateCleared } from '../../memory/arena.ts';
 
 /** Rows of a block have about as many entries as a chunk of text. */
 const BLOCK_ROWS = 1 << 17;
-
-export type CoordinateBlock = Omit<SampleBlock, 'target' | 'x'>;
 
 /** The plan of a coordinate file whose entries become triples; its values are counts or any numbers. */
 export function mtxTriples(
   probe: Probe,
   counts = false,
-): FilePlan & { readonly probe: Probe; readonly rules: TripleRules } {
+): FilePlan & { readonly rules: TripleRules } {
   const { layout, pattern, mirror, shift, rows, columns, entries } = probe.shape as MtxShape;
   if (layout !== 'coordinate') {
     const what = counts ? 'a corpus is' : 'ratings are';
@@ -59,12 +58,11 @@ export function entriesBefore(
 /** Rows 1 … `rows` of the plan's file; columns beyond `columns` are left out and counted. */
 export async function placeCoordinates(
   session: Session,
-  plan: FilePlan & { readonly probe: Probe },
+  plan: FilePlan,
   { rows, columns }: { readonly rows: number; readonly columns: number },
 ) {
   const { arena, pool, spill } = session;
-  const counts = arena.allocate(rows * 4);
-  await session.steps([{ op: 'bytes_zero', n: rows * 4, at: counts }]);
+  const counts = allocateCleared(arena, rows * 4);
   const counted: Sink = { kind: 'count', counts, rows, columns };
   const { dropped, results } = await parseFiles(session, [{ ...plan, sink: () => counted }]);
   const blockEntries = Math.max(1024, pool.chunkBytes >> 3);
@@ -81,9 +79,9 @@ export async function placeCoordinates(
       ? { kind: 'scatter', cursor: counts, rows, columns, total, ...to }
       : { kind: 'entries', first: before(chunk), ...to };
   await parseFiles(session, [{ ...plan, sink }]);
-  const blocks = cuts.map(({ rows, first, nonzeros, rowStart }): CoordinateBlock => {
-    const at = first * 4;
-    return { rows, nonzeros, rowStart, index: to.index + at, value: to.value + at };
+  const blocks = cuts.map(({ rows, first, nonzeros, rowStart }): SampleBlock => {
+    const places = { rowStart, index: to.index + first * 4, value: to.value + first * 4 };
+    return { rows, nonzeros, target: 0, x: 0, ...places };
   });
   return { blocks, nonzeros: total, dropped };
 }

@@ -3,7 +3,7 @@
 import { readFile } from 'node:fs/promises';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { denseBlock, plainSamples, type SampleBlock } from '../dataset.ts';
+import { plainSamples, denseRows } from '../dataset.ts';
 import type { IdxShape, Probe } from '../probe/shapes.ts';
 import { sourceOf, fewLabels } from './files.ts';
 import type { Session } from './session.ts';
@@ -12,17 +12,14 @@ import { requireStorage } from './text-samples.ts';
 import type { LoadedSamples, SamplesOptions } from './sample-options.ts';
 import { errorAt } from '../parse/codes.ts';
 import { classesOfSamples } from './classes.ts';
+import { filledWith } from '../lists.ts';
 
 /** A binary file counts as one line; the column is the byte, from 1. */
-function sizeError(probe: Probe, column: number, rule: string, found: string): SystemError {
-  return errorAt(probe.path, 1, column, rule, found);
-}
+const sizeError = ({ path }: Probe, column: number, rule: string, found: string) =>
+  errorAt(path, 1, column, rule, found);
 
 const shapeOf = (probe: Probe) => probe.shape as IdxShape;
-
-function dimensionsOf(probe: Probe): readonly number[] {
-  return shapeOf(probe).dimensions;
-}
+const dimensionsOf = (probe: Probe) => shapeOf(probe).dimensions;
 
 /** Bytes of a value. */
 const sizeOf = (probe: Probe) => (shapeOf(probe).floats ? 4 : 1);
@@ -78,33 +75,21 @@ function checkShapes(probes: readonly Probe[], { like, labels: wanted }: Samples
   return { images, labels, rows, columns, rowBytes, ...imageOf(inner) };
 }
 
-/** The rows of this host. The places of their labels follow. */
-async function readImages(session: Session, probe: Probe, rowBytes: number, rows: number) {
+/** The rows of this host. Their labels are among those of all rows at `target`. */
+async function readImages(session: Session, probe: Probe, rowBytes: number, target: number) {
   const source = sourceOf(session, probe);
   const most = Math.max(1, Math.floor(source.chunkBytes / rowBytes));
   const stride = Math.ceil(rowBytes / 16) * 16;
-  const { first, last } = rowsHere(session, rows);
-  const { floats } = shapeOf(probe);
-  const tasks = Array.from({ length: Math.ceil((last - first) / most) }, (_, i) => {
-    const firstRow = first + i * most;
-    const own = { firstRow, rows: Math.min(most, last - firstRow) };
-    return { kind: 'images', source, floats, rowBytes, stride, ...own } as const;
-  });
-  const found = await session.askEach(tasks);
-  const blocks = (target: number) =>
-    tasks.map(({ firstRow, rows: count }, i): SampleBlock => {
-      const x = found[i]!;
-      if (x === 0) throw sizeError(probe, 1, promised(probe), 'fewer: the file has changed');
-      return denseBlock({ rows: count, target: target + firstRow * 4, x });
-    });
+  const { floats, dimensions } = shapeOf(probe);
+  const { first, last } = rowsHere(session, dimensions[0]!);
+  const empty = denseRows({ rows: last - first, target: target + first * 4, x: 0 }, 0, most);
+  const task = { kind: 'images', source, floats, rowBytes, stride } as const;
+  const found = await session.askEach(
+    empty.map(({ rows }, i) => ({ ...task, rows, firstRow: first + i * most })),
+  );
+  if (found.includes(0)) throw sizeError(probe, 1, promised(probe), 'fewer: the file has changed');
+  const blocks = empty.map((block, i) => ({ ...block, x: found[i]! }));
   return { first, stride: stride / sizeOf(probe), blocks };
-}
-
-/** Images without labels: each has −1. */
-function withoutLabels({ arena }: Session, rows: number, { like }: SamplesOptions) {
-  const target = arena.allocate(rows * 4);
-  arena.i32.fill(-1, target / 4, target / 4 + rows);
-  return { target, classes: like?.classes ?? [], warnings: [] };
 }
 
 /** Classes are the labels in the file, or those of the training data; numbers are read as they are. */
@@ -139,24 +124,23 @@ export async function loadIdx(
   requireStorage(probes[0]?.path ?? '', false, options);
   const { images, labels, rows, columns, rowBytes, image } = checkShapes(probes, options);
   const { floats } = shapeOf(images);
-  const values = floats
-    ? ({ storage: 'f32', scale: 1 } as const)
-    : ({ storage: 'u8', scale: 1 / 255 } as const);
-  const { first, stride, blocks } = await readImages(session, images, rowBytes, rows);
   const { target, classes, warnings } = labels
     ? await readLabels(session, labels, rows, options)
-    : withoutLabels(session, rows, options);
+    : {
+        target: filledWith(session.arena, rows, -1),
+        classes: options.like?.classes ?? [],
+        warnings: [],
+      };
   return {
     ...plainSamples,
     format: 'idx',
-    ...values,
+    storage: floats ? 'f32' : 'u8',
+    scale: floats ? 1 : 1 / 255,
     rows,
     columns,
     labels: options.labels === 'number' ? 'number' : 'class',
-    stride,
-    first,
+    ...(await readImages(session, images, rowBytes, target)),
     classes,
-    blocks: blocks(target),
     warnings,
     ...(image !== undefined && { image }),
     ...(labels === undefined && { unlabelled: true as const }),

@@ -3,9 +3,8 @@
 // Values may be anywhere in the file, so X takes two passes over it: count the entries of each row
 // (or check the values), then put each in its place. On several hosts each reads all of it and
 // keeps its rows.
-import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
-import { denseBlock, plainSamples, type SampleBlock } from '../dataset.ts';
+import { plainSamples, denseRows, type SampleBlock } from '../dataset.ts';
 import { quoted, errorAt } from '../parse/codes.ts';
 import type { CsvRules } from '../parse/rules.ts';
 import type { MtxShape, Probe, Probes } from '../probe/shapes.ts';
@@ -17,14 +16,14 @@ import { ownRows } from './shares.ts';
 import { leftOut, requireStorage } from './text-samples.ts';
 import type { LoadedSamples, SamplesOptions } from './sample-options.ts';
 import { classesOf } from './classes.ts';
+import { allocateCleared } from '../../memory/arena.ts';
+import { filledWith } from '../lists.ts';
+import { labelledAt } from '../targets.ts';
 
 /** No class and, as an f32, no number: marks a row that has no label yet. */
 const NO_LABEL = -2;
 
-function shapeOf(probe: Probe): MtxShape {
-  assert(probe.shape?.kind === 'mtx', 'a Matrix Market file has its shape');
-  return probe.shape;
-}
+const shapeOf = (probe: Probe) => probe.shape as MtxShape;
 
 function sizeError(probe: Probe, rule: string): SystemError {
   const { sizeLine, sizeText } = shapeOf(probe);
@@ -34,20 +33,10 @@ function sizeError(probe: Probe, rule: string): SystemError {
 /** The plan of an array file: one value a line. */
 function arrayPlan(
   probe: Probe,
-  rules: Pick<CsvRules, 'labelColumn' | 'keep' | 'targets'>,
+  own: Pick<CsvRules, 'labelColumn' | 'keep' | 'targets'>,
 ): FilePlan {
-  const { entries } = shapeOf(probe);
-  return {
-    probe,
-    rules: {
-      kind: 'csv',
-      delimiter: 32,
-      fields: 1,
-      stride: rules.keep,
-      promised: entries,
-      ...rules,
-    },
-  };
+  const form = { delimiter: 32, fields: 1, stride: own.keep, promised: shapeOf(probe).entries };
+  return { probe, rules: { kind: 'csv', ...form, ...own } };
 }
 
 type Matrix = Pick<LoadedSamples, 'storage' | 'stride' | 'nonzeros'> & {
@@ -65,7 +54,7 @@ function rowOf({ arena: { i32 } }: Session, { rowStart, index }: SampleBlock, ro
 async function readCoordinates(session: Session, probe: Probe, keep: number): Promise<Matrix> {
   const { rows } = shapeOf(probe);
   const placed = await placeCoordinates(session, mtxTriples(probe), { rows, columns: keep });
-  const blocks = placed.blocks.map((block): SampleBlock => ({ ...block, target: 0, x: 0 }));
+  const { blocks } = placed;
   const sorts = blocks.map((block): Step => ({ op: 'csr_sort_rows', ...block }));
   const twice = await session.steps(sorts);
   let before = 0;
@@ -83,7 +72,7 @@ async function readCoordinates(session: Session, probe: Probe, keep: number): Pr
     }
     before += block.rows;
   }
-  return { storage: 'csr', stride: 0, ...placed, blocks };
+  return { storage: 'csr', stride: 0, ...placed };
 }
 
 /** Array layout, column by column, into dense rows. */
@@ -102,8 +91,7 @@ async function readArray(
   const bytes = bytesOnly && !wide && mirror !== -1;
   const width = bytes ? 1 : 4;
   const stride = (Math.ceil((keep * width) / 16) * 16) / width;
-  const x = arena.allocate(rows * stride * width);
-  await session.steps([{ op: 'bytes_zero', n: rows * stride * width, at: x }]);
+  const x = allocateCleared(arena, rows * stride * width);
   const before = entriesBefore(session, probe, results[0]);
   const form = { stride, bytes, x, ...(mirror !== undefined && { mirror }) };
   const sink = (chunk: number): Sink => {
@@ -111,11 +99,7 @@ async function readArray(
   };
   await parseFiles(session, [{ ...plan, sink }]);
   const blockRows = Math.max(1, Math.floor(Math.max(pool.chunkBytes, 1 << 14) / (stride * width)));
-  const blocks = Array.from({ length: Math.ceil(rows / blockRows) }, (_, i): SampleBlock => {
-    const first = i * blockRows;
-    const at = x + first * stride * width;
-    return denseBlock({ rows: Math.min(blockRows, rows - first), target: 0, x: at });
-  });
+  const blocks = denseRows({ rows, target: 0, x }, stride * width, blockRows);
   const storage = bytes ? 'u8' : 'f32';
   return { storage, stride, nonzeros: 0, blocks, dropped: (columns - keep) * rows };
 }
@@ -140,8 +124,7 @@ async function readLabels(session: Session, probe: Probe, rows: number, options:
     piece.storage === 'triples' ? { ...piece, target: piece.value, index: piece.target } : piece,
   );
   const { classes, warnings } = await classesOf(session, pieces, options);
-  const target = session.arena.allocate(rows * 4);
-  await session.steps([{ op: 'i32_fill', n: rows, a: NO_LABEL, x: target }]);
+  const target = filledWith(session.arena, rows, NO_LABEL);
   let row = 0;
   const steps = pieces.map(({ rows: n, target: from, index: at, storage }): Step => {
     if (storage === 'triples')
@@ -157,11 +140,9 @@ async function readLabels(session: Session, probe: Probe, rows: number, options:
   return { target, classes, warnings };
 }
 
-async function noLabels(session: Session, rows: number, options: SamplesOptions) {
-  const target = session.arena.allocate(rows * 4);
-  await session.steps([{ op: 'i32_fill', n: rows, a: -1, x: target }]);
-  const warnings = options.labels === 'none' ? [] : ['there is no file of labels'];
-  return { target, classes: options.like?.classes ?? [], warnings };
+function noLabels({ arena }: Session, rows: number, { labels, like }: SamplesOptions) {
+  const warnings = labels === 'none' ? [] : ['there is no file of labels'];
+  return { target: filledWith(arena, rows, -1), classes: like?.classes ?? [], warnings };
 }
 
 /** Matrix Market: a design matrix, then its labels, unless the rows need none. */
@@ -192,12 +173,8 @@ export async function loadMtx(
   const { rows } = shape;
   const labels = vector
     ? await readLabels(session, vector, rows, options)
-    : await noLabels(session, rows, options);
-  let row = 0;
-  const blocks = data.blocks.map((block): SampleBlock => {
-    row += block.rows;
-    return { ...block, target: labels.target + (row - block.rows) * 4 };
-  });
+    : noLabels(session, rows, options);
+  const blocks = labelledAt(data.blocks, labels.target);
   return {
     ...plainSamples,
     format: 'mtx',

@@ -1,7 +1,7 @@
 // Samples from libsvm and CSV text.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { denseBlock, plainSamples, type Labelling, type SampleBlock } from '../dataset.ts';
+import { plainSamples, type Labelling, type SampleBlock } from '../dataset.ts';
 import type { Probe } from '../probe/shapes.ts';
 import type { Step } from '../tasks.ts';
 import { numberGroups, classesOf } from './classes.ts';
@@ -12,7 +12,18 @@ import { ownRows, parseShare } from './shares.ts';
 import type { LoadedSamples, SamplesOptions } from './sample-options.ts';
 import { mostOf, sumOf } from '../lists.ts';
 
-const isHere = ({ here }: PlacedPiece) => here;
+/** The places of a parsed block, without what else is known of it. */
+export const blockOf = ({
+  rows,
+  nonzeros,
+  target,
+  x,
+  rowStart,
+  index,
+  value,
+}: SampleBlock): SampleBlock => {
+  return { rows, nonzeros, target, x, rowStart, index, value };
+};
 
 /** @throws ERR_DATA if the file is dense and the training data sparse, or the reverse */
 export function requireStorage(path: string, sparse: boolean, options: SamplesOptions): void {
@@ -23,11 +34,10 @@ export function requireStorage(path: string, sparse: boolean, options: SamplesOp
   throw new SystemError('ERR_DATA', `${rule}; convert it to the format of the training data`);
 }
 
-export function leftOut(dropped: number, columns: number): string[] {
-  if (dropped === 0) return [];
-  const what = `${dropped} entries beyond the training data's ${columns} columns were left out`;
-  return [what];
-}
+export const leftOut = (dropped: number, columns: number): string[] =>
+  dropped === 0
+    ? []
+    : [`${dropped} entries beyond the training data's ${columns} columns were left out`];
 
 /** Texts for the notes of the libsvm kernel, by bit. */
 const notes = {
@@ -92,13 +102,11 @@ export async function loadLibsvm(
   const columns = like?.columns ?? highest - base + 1;
   const merged = await classesOf(session, pieces, options);
   // Without other information, the kernel took the indices for 1-based.
-  const shifts = pieces.filter(isHere).map(({ nonzeros: n, index: x }): Step => {
-    return { op: 'i32_shift', n, delta: 1, x };
-  });
-  if (base === 0 && like === undefined) await session.steps(shifts);
-  const blocks = pieces.map(({ rows, nonzeros, target, rowStart, index, value }): SampleBlock => {
-    return { rows, nonzeros, target, x: 0, rowStart, index, value };
-  });
+  const shifted = base === 0 && like === undefined ? pieces.filter(({ here }) => here) : [];
+  await session.steps(
+    shifted.map(({ nonzeros: n, index: x }) => ({ op: 'i32_shift', n, delta: 1, x })),
+  );
+  const blocks = pieces.map(blockOf);
   return {
     ...plainSamples,
     format: 'libsvm',
@@ -127,22 +135,21 @@ export function denseLayout(columns: number, wide: boolean) {
 }
 
 /** Blocks of one storage: u8 when every value of the data is an integer in 0..255. */
-export function denseBlocks(
+export async function denseBlocks(
   session: Session,
   pieces: readonly PlacedPiece[],
   columns: number,
-  wide: boolean,
 ) {
-  const { storage: own, stride } = denseLayout(columns, wide);
+  const { storage, stride } = denseLayout(columns, session.isWide());
+  const shape = { columns, fromStride: denseLayout(columns, false).stride, toStride: stride };
   const steps: Step[] = [];
-  const blocks = pieces.map(({ rows, target, x, storage, here }): SampleBlock => {
-    let to = x;
-    if (here && wide && storage === 'u8') {
-      to = session.allocateNumbers(rows * stride * 4);
-      const shape = { rows, columns, fromStride: Math.ceil(columns / 16) * 16, toStride: stride };
-      steps.push({ op: 'u8_to_f32_rows', ...shape, from: x, to });
-    }
-    return denseBlock({ rows, target, x: to });
+  const blocks = pieces.map((piece) => {
+    const { rows, x: from, here } = piece;
+    if (!here || storage === 'u8' || piece.storage !== 'u8') return blockOf(piece);
+    const to = session.allocateNumbers(rows * stride * 4);
+    steps.push({ op: 'u8_to_f32_rows', ...shape, rows, from, to });
+    return blockOf({ ...piece, x: to });
   });
-  return { storage: own, stride, blocks, steps };
+  await session.steps(steps);
+  return { storage, stride, blocks };
 }

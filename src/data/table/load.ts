@@ -7,13 +7,13 @@
 //
 // Tables of plain numbers take one pass of a faster kernel: csv.ts presumes their columns.
 import { SystemError } from '../../base/errors.ts';
-import type { Labelling, SampleBlock, Storage } from '../dataset.ts';
+import type { Labelling, SampleBlock } from '../dataset.ts';
 import { parseFiles, type Parsed } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
 import { numberGroups, classesOf } from '../load/classes.ts';
 import { ownRows, shareOf } from '../load/shares.ts';
 import { houseRows, type Sampled } from '../load/housing.ts';
-import { denseBlocks, denseLayout, sketched } from '../load/text-samples.ts';
+import { denseBlocks, denseLayout, sketched, blockOf } from '../load/text-samples.ts';
 import { lacksLabel } from '../missing.ts';
 import type { Probe, Probes } from '../probe/shapes.ts';
 import type { Step } from '../tasks.ts';
@@ -190,15 +190,9 @@ async function finishBlocks(
   },
 ) {
   const wide = session.isWide();
-  const dense = sparse ? undefined : denseBlocks(session, pieces, columns, wide);
-  const stride = dense?.stride ?? 0;
-  const storage: Storage = dense?.storage ?? 'csr';
-  const blocks =
-    dense?.blocks ??
-    pieces.map(({ rows, nonzeros, target, rowStart, index, value }): SampleBlock => {
-      return { rows, nonzeros, target, x: 0, rowStart, index, value };
-    });
-  await session.steps(dense?.steps ?? []);
+  const { storage, stride, blocks } = sparse
+    ? { storage: 'csr' as const, stride: 0, blocks: pieces.map(blockOf) }
+    : await denseBlocks(session, pieces, columns);
   const own = ownRows(session, blocks, { rows: all, stride, storage });
   const schema = await weighted(given, { ...own, rows: all, storage, columns, stride });
   const here = blocks.filter(({ rows }, i) => rows > 0 && pieces[i]?.here === true);
