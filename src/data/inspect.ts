@@ -2,21 +2,23 @@
 import { SystemError } from '../base/errors.ts';
 import { dayText } from '../base/day-text.ts';
 import { alikeText } from './load/alike-labels.ts';
-import { probeFiles } from './load/files.ts';
+import { probeFiles, parseFiles } from './load/files.ts';
 import { withSession, type Host, type Session, type Watch } from './load/session.ts';
 import { imagesNamed, samplesIn, withTexts } from './load-samples.ts';
-import { plainRange, type ColumnFacts } from './table/facts.ts';
+import { plainRange, distinctNumbers, type ColumnFacts } from './table/facts.ts';
 import type { Judgement } from './table/judge.ts';
-import { measure, type Measured } from './table/measure.ts';
-import { areRatings } from './table/rated.ts';
 import { hasOneNumber } from './table/plan.ts';
-import { labelDoubt } from './table/label.ts';
-import { examine } from './table/study.ts';
+import { examine, placed, type Examined } from './table/study.ts';
 import { reasonOf } from './table/reasons.ts';
-import type { CellForm, Reason } from './table/schema.ts';
+import { placeOf, type CellForm, type Reason } from './table/schema.ts';
 import type { CsvShape, Format, Probe } from './probe/shapes.ts';
 import type { SamplesOptions } from './load/sample-options.ts';
 import { someOf } from './lists.ts';
+import { candidates, hasRoles } from './probe/roles.ts';
+import { hasIntegers, present } from './table/numbers.ts';
+import { labelDoubt } from './table/default-label.ts';
+import { cellDoubts, tallied, type Tallied } from './table/doubts.ts';
+import { planRows } from './table/load.ts';
 
 export type InspectedColumn = {
   readonly name: string;
@@ -104,22 +106,17 @@ function useOf(column: ColumnFacts, judgement: Judgement): string {
   }
 }
 
-/** The plain numbers of a column that is left out. */
-function rangeOf(column: ColumnFacts) {
-  const { sum, least, largest } = plainRange(column);
-  return { least, largest, mean: sum / column.numbers };
-}
-
 function inspectColumn(
   column: ColumnFacts,
   judgement: Judgement,
-  { isLabel, measured }: { readonly isLabel: boolean; readonly measured: Measured | undefined },
+  { isLabel, all, measured }: { isLabel: boolean; all: number; measured: Tallied | undefined },
 ): InspectedColumn {
   const { name, at, rows, numbers, texts, many, odd } = column;
   const isDate = judgement.kind === 'date';
   const isNumber = judgement.kind === 'number' || (!isDate && numbers > 0 && texts.size === 0);
-  const missing = measured === undefined ? column.missing : measured.rows - measured.cells;
-  const { least, largest, mean } = measured ?? rangeOf(column);
+  const missing = measured === undefined ? column.missing : all - measured.count;
+  const { least, largest, sum } = measured ?? plainRange(column);
+  const mean = sum / (measured?.count ?? numbers);
   const commonest = [...texts].sort((a, b) => b[1] - a[1] || (a[0] < b[0] ? -1 : 1));
   const kind = judgement.kind === 'out' && isNumber ? 'numbers' : kinds[judgement.kind];
   const showTexts = !isNumber && !isDate && texts.size > 0;
@@ -142,28 +139,92 @@ function inspectColumn(
   };
 }
 
+/** Most columns of a named table of ratings, most levels of a scale, and fewest rows of a table without names. */
+const columnsMax = 5;
+const levelsMax = 21;
+const rowsMin = 100;
+/** Seconds from 1970 to 1990. */
+const firstTime = 631_152_000;
+
+const areWhole = (column: ColumnFacts): boolean =>
+  column.numbers === present(column) && column.missing === 0 && hasIntegers(column);
+
+/** True of numbers from 0 or 1 on that many rows share. */
+function areIds(column: ColumnFacts): boolean {
+  const { least, largest } = plainRange(column);
+  const isWide = distinctNumbers(column) > levelsMax && largest > levelsMax;
+  return areWhole(column) && (least === 0 || least === 1) && isWide && largest < column.rows;
+}
+
+/** True for a table with a rating of an item by a user in each row, which models of rows learn little from: if names say so; or without names, by the usual order: user, item, rating, time. */
+export function areRatings(columns: readonly ColumnFacts[], isNamed: boolean): boolean {
+  if (isNamed) {
+    const names = columns.map(({ heading }) => heading);
+    const isRated = candidates('rating', names).best.length > 0;
+    return columns.length <= columnsMax && hasRoles(names) && isRated;
+  }
+  const [user, item, rating, time, ...others] = columns;
+  if (user === undefined || item === undefined || rating === undefined) return false;
+  const isScale = rating.numbers === rating.rows && distinctNumbers(rating) <= levelsMax;
+  const isTimed = time === undefined || (areWhole(time) && plainRange(time).least >= firstTime);
+  const areUsual = others.length === 0 && user.rows >= rowsMin && isScale && isTimed;
+  return areUsual && areIds(user) && areIds(item);
+}
+
+/** Reads the columns of numbers and dates as a training reads them; dates are days since 1970. */
+async function measure(
+  session: Session,
+  probe: Probe,
+  { found, columns, judged, habits, codes }: Examined,
+) {
+  const own = columns.flatMap((column) => {
+    const judgement = judged.get(column.at);
+    if (judgement?.kind !== 'number' && judgement?.kind !== 'date') return [];
+    return [{ kind: judgement.kind, ...placeOf(column), form: judgement.form }];
+  });
+  const features = own.map((feature, to) => ({ feature: { ...feature, to }, field: feature.at }));
+  const { placing, odd } = placed(probe, found, { features, habits, codes, id: -1 });
+  if (own.length === 0) return { rows: columns[0]?.rows ?? 0, cells: [], odd };
+  const stride = Math.ceil(own.length / 4) * 4;
+  const form = { columns: own.length, stride, labelled: false, gaps: 'fill' } as const;
+  const [plan] = await planRows(session, [probe], placing, form);
+  const parsed = await parseFiles(session, [{ ...plan!, measured: true }], 'shared');
+  return { rows: parsed.rows, cells: tallied(parsed, columns.length, placing), odd };
+}
+
 /** Inspects a table: the use of each column. */
 async function inspectTable(session: Session, probe: Probe, options: SamplesOptions) {
   const shape = probe.shape as CsvShape;
   const examined = await examine(session, [probe], options, () => true);
   const { columns, label, targets, judged, doubts } = examined;
-  const { measured, doubts: unread } = await measure(session, [probe], examined, options.table);
+  const { rows, cells, odd } = await measure(session, probe, examined);
+  const measured = new Map(cells.map((own) => [own.feature.at, own]));
   const isGuessed = options.label === undefined || options.label === 'last';
   const isPassed = columns.some(({ at, missing, rows }) => at > (label?.at ?? 0) && missing < rows);
   const notLast = isPassed && { notLast: true as const };
   const guess = label && labelDoubt(probe, { name: label.name, isGuessed, ...notLast });
   const alike = label && !label.many ? alikeText([...label.texts.keys()]) : undefined;
   return {
-    rows: [...measured.values()][0]?.rows ?? columns[0]?.rows ?? 0,
+    rows,
     names: shape.hasHeader,
     ...(areRatings(columns, shape.hasHeader) && { ratings: true as const }),
     facts: [],
-    doubts: [...(guess ?? []), ...doubts, ...unread, ...(alike === undefined ? [] : [alike])],
+    doubts: [
+      ...(guess ?? []),
+      ...doubts,
+      ...odd,
+      ...cellDoubts(cells, {}),
+      ...(alike === undefined ? [] : [alike]),
+    ],
     delimiter: String.fromCharCode(shape.delimiter),
     columns: columns.map((column) => {
       const judgement = judged.get(column.at) ?? { kind: 'out', why: 'asked' };
       const isLabel = column.at === label?.at || targets.includes(column.at);
-      return inspectColumn(column, judgement, { isLabel, measured: measured.get(column.at) });
+      return inspectColumn(column, judgement, {
+        isLabel,
+        all: rows,
+        measured: measured.get(column.at),
+      });
     }),
   };
 }

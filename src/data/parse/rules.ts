@@ -1,6 +1,6 @@
 // Rules by which a parser reads a text: plain data, sent with each chunk (tasks.ts).
 import type { Labelling } from '../dataset.ts';
-import type { BagShape, Shift } from '../probe/shapes.ts';
+import type { BagShape, Shift, CsvShape, RatingsShape } from '../probe/shapes.ts';
 
 export type LibsvmRules = {
   readonly kind: 'libsvm';
@@ -48,13 +48,8 @@ export type TripleRules = {
   readonly shift?: Shift;
 };
 /** Ratings of users and items with any ids; fields are numbered from 0. */
-export type NamedRules = {
+export type NamedRules = Pick<RatingsShape, keyof LineForm> & {
   readonly kind: 'named';
-  /** A byte; 32 stands for any run of blanks, 58 for `::`. */
-  readonly delimiter: number;
-  /** First byte of lines that are comments; 0 for none. */
-  readonly comment: number;
-  readonly fields: number;
   readonly userField: number;
   readonly itemField: number;
   /** −1: every rating is 1. */
@@ -99,12 +94,12 @@ export type TextFields = {
   /** Bits of `lenient` in assembly/parse/text.ts: dates and labels that count as missing where they are none. */
   readonly lenient: number;
 };
+/** The form of a table's lines. */
+export type LineForm = Pick<CsvShape, 'delimiter' | 'comment' | 'fields'>;
+
 /** Rules for profiling the columns of a table: no values are kept (assembly/parse/profile.ts). */
-export type ProfileRules = {
+export type ProfileRules = LineForm & {
   readonly kind: 'profile';
-  readonly delimiter: number;
-  readonly comment: number;
-  readonly fields: number;
   /** Columns whose numbers are also counted as texts. */
   readonly asTexts: readonly number[];
   /** Distinct texts of a column that are kept of a chunk. */
@@ -113,19 +108,14 @@ export type ProfileRules = {
   readonly missing: number;
 };
 /** The words of one column of a table, entered into a table of words and counted. */
-export type WordsRules = {
+export type WordsRules = LineForm & {
   readonly kind: 'words';
-  readonly delimiter: number;
-  readonly comment: number;
   readonly field: number;
   readonly table: number;
 };
 /** Rows of a table by a plan: addresses in this host's memory. */
-export type TableRules = {
+export type TableRules = LineForm & {
   readonly kind: 'table';
-  readonly delimiter: number;
-  readonly comment: number;
-  readonly fields: number;
   /** The fields of the plan, one for each, and further ones. */
   readonly records: number;
   readonly plan: number;

@@ -108,7 +108,7 @@ export function csvShape(head: Head, task: ProbeTask) {
       ...(alike === undefined ? [] : [alike]),
       ...(everyLine ? [] : found),
     ],
-    ...(everyLine && found[0] !== undefined && { totals: found[0] }),
+    ...(everyLine && found.length > 0 && { totals: found }),
   };
   // Rows that a program passes are one sample each.
   const layer =

@@ -45,7 +45,7 @@ export type CsvShape = {
   /** Assumptions, with the option that decides. */
   readonly doubts: readonly string[];
   /** Note on totals below the table, which get predictions like rows. */
-  readonly totals?: string;
+  readonly totals?: readonly string[];
   /** Documents: number of the column with the longest texts; −1 where lines differ. */
   readonly longest?: number;
   /** Documents whose columns are words: numbers of the columns with names and labels; −1: none. */

@@ -7,7 +7,6 @@ import { isMoment, isNumber } from '../probe/cells.ts';
 import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
 import { findColumn, namedColumns, requireSameColumns } from './find-columns.ts';
 import { areParts } from './judge.ts';
-import { labelChoice, labelDoubt } from './label.ts';
 import { hasOddLast } from './odd-rows.ts';
 import { loadTable, SCHEMA_COLUMNS } from './load.ts';
 import { matchSchema } from './match.ts';
@@ -18,6 +17,7 @@ import { fieldsOf } from './targets.ts';
 import type { LoadedSamples, SamplesFacts, SamplesOptions } from '../load/sample-options.ts';
 import { errorAt } from '../parse/codes.ts';
 import { upTo } from '../lists.ts';
+import { labelChoice, labelDoubt } from './default-label.ts';
 
 /** True if the last column may not be the one to predict: then the full examination chooses the label. */
 function isOpenLabel(
@@ -101,7 +101,7 @@ function plainColumns(probe: Probe, label: number, options: SamplesOptions): Stu
   const placing = {
     features: schema.features.map((feature, i) => ({ feature, field: own[i]! })),
     label: isLabelled ? { at: label, kind: labels, form: {}, everyText: false } : undefined,
-    lexicons: new Map(),
+    habits: schema,
     texts: new Map(),
     codes: [],
     id: -1,

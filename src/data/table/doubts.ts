@@ -4,50 +4,51 @@ import type { Parsed } from '../load/files.ts';
 import { quoted } from '../parse/codes.ts';
 import type { UnreadCells } from '../tasks.ts';
 import { nameOf, reference } from './names.ts';
-import type { FilePlacing } from './plan.ts';
+import { recordsOf, type FilePlacing } from './plan.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';
+import { plainRange, type ColumnFacts } from './facts.ts';
+import type { FeatureColumn } from './schema.ts';
 
-/** Sum, count, least and largest number of each record of a plan, and the cells that could not be read. */
-export function totals({ pieces }: Parsed, records: number) {
-  const numbers = Float64Array.from(
-    { length: 4 * records },
-    (_, i) => [0, 0, Infinity, -Infinity][i % 4]!,
-  );
-  const unread = new Map<number, UnreadCells & { readonly path: string }>();
-  for (const { tallies, path, firstLine } of pieces) {
-    if (tallies === undefined) continue;
-    const own = tallies.numbers;
-    for (let i = 0; i < numbers.length; i += 4) {
-      numbers[i]! += own[i]!;
-      numbers[i + 1]! += own[i + 1]!;
-      numbers[i + 2] = Math.min(numbers[i + 2]!, own[i + 2]!);
-      numbers[i + 3] = Math.max(numbers[i + 3]!, own[i + 3]!);
-    }
-    for (const { record, cells, line, text } of tallies.unread) {
-      const first = unread.get(record) ?? { record, cells: 0, path, line: firstLine + line, text };
-      unread.set(record, { ...first, cells: first.cells + cells });
-    }
-  }
-  return { numbers, unread };
-}
-
-export type Totals = ReturnType<typeof totals>;
-
-type Read = {
-  readonly placing: Pick<FilePlacing, 'features'>;
-  readonly sums: Totals;
-  readonly records: readonly number[];
+/** A feature, and the outcome of reading its cells: their numbers, and those that could not be read. */
+export type Tallied = Record<'sum' | 'count' | 'least' | 'largest', number> & {
+  readonly feature: FeatureColumn;
+  unread?: UnreadCells & { readonly path: string };
 };
 
+/** Adds up the tallies of all blocks, for each feature of a table with so many fields. */
+export function tallied(
+  { pieces }: Parsed,
+  fields: number,
+  placing: FilePlacing,
+): readonly Tallied[] {
+  const { features: records } = recordsOf(fields, placing);
+  const all = new Map<number, Tallied>();
+  for (const [i, { feature }] of placing.features.entries()) {
+    all.set(records[i]!, { feature, sum: 0, count: 0, least: Infinity, largest: -Infinity });
+  }
+  for (const { tallies, path, firstLine } of pieces) {
+    if (tallies === undefined) continue;
+    const { numbers, unread } = tallies;
+    for (const [record, own] of all) {
+      own.sum += numbers[4 * record]!;
+      own.count += numbers[4 * record + 1]!;
+      own.least = Math.min(own.least, numbers[4 * record + 2]!);
+      own.largest = Math.max(own.largest, numbers[4 * record + 3]!);
+    }
+    for (const more of unread) {
+      const own = all.get(more.record);
+      const first = own?.unread ?? { ...more, cells: 0, path, line: firstLine + more.line };
+      if (own !== undefined) own.unread = { ...first, cells: first.cells + more.cells };
+    }
+  }
+  return [...all.values()];
+}
+
 /** Notes on columns of dates: rows of later files lie beyond the dates that a model learns from. */
-export function dateNotes(
-  { placing, sums, records }: Read,
-  { compared, like }: SamplesOptions,
-): string[] {
+export function dateNotes(cells: readonly Tallied[], { compared, like }: SamplesOptions): string[] {
   if (compared === true) return [];
-  return placing.features.flatMap(({ feature }, i): string[] => {
+  return cells.flatMap(({ feature, largest }): string[] => {
     if (feature.kind !== 'date' || feature.part !== undefined) return [];
-    const largest = sums.numbers[4 * records[i]! + 3]!;
     if (like === undefined) {
       const rule = `has dates up to ${dayText(largest)}, and new rows will have later ones`;
       const remedy = 'the days from it to the date of the export make a better column';
@@ -60,12 +61,8 @@ export function dateNotes(
   });
 }
 
-export function cellDoubts(
-  { placing, sums, records }: Read,
-  { like, coded }: Pick<SamplesOptions, 'like' | 'coded'>,
-): string[] {
-  return placing.features.flatMap(({ feature }, i): string[] => {
-    const found = sums.unread.get(records[i]!);
+export function cellDoubts(cells: readonly Tallied[], { like, coded }: SamplesOptions): string[] {
+  return cells.flatMap(({ feature, unread: found }): string[] => {
     if (found === undefined || (feature.part?.of === 'number' && feature.part.nth > 0)) return [];
     const { cells: wrong, path, line, text } = found;
     // A line of names between the rows, which is left out.
@@ -84,12 +81,8 @@ export function cellDoubts(
     // Codes of a training set leave out its rare categories.
     if (!('categories' in feature) || feature.aside || (like === undefined && coded === true))
       return [];
-    return [
-      told(
-        'has a value that the training data does not have',
-        'have values that the training data does not have',
-      ),
-    ];
+    const lacks = 'that the training data does not have';
+    return [told(`has a value ${lacks}`, `have values ${lacks}`)];
   });
 }
 
@@ -107,3 +100,39 @@ export const rowDoubts = (
   ...(dropped > 0 && lacking !== undefined ? [`${path}: ${droppedText(dropped, lacking)}`] : []),
   ...(broken > 0 ? [`${path}: ${broken} rows with missing cells are left out`] : []),
 ];
+
+const CURRENCIES = /[$€£¥]/g;
+
+const sampleOf = ({ texts, odd }: ColumnFacts, pattern: RegExp) =>
+  [...texts.keys(), odd?.text ?? ''].find((text) => pattern.test(text));
+
+/** 5 % beside 0.05: the numbers without a sign are all shares. */
+function percentages(column: ColumnFacts): string | undefined {
+  const { least, largest } = plainRange(column);
+  const percent = sampleOf(column, /%$/);
+  const areShares = column.fractions > 0 && least >= 0 && largest <= 1;
+  if (percent === undefined || !areShares || column.pointed.largest <= 1) return undefined;
+  return `"${percent}" stands beside shares up to ${largest}, and counts as the number before its sign`;
+}
+
+function currencies({ texts }: ColumnFacts): string | undefined {
+  const found = new Set([...texts.keys()].flatMap((text) => text.match(CURRENCIES) ?? []));
+  if (found.size < 2) return undefined;
+  return `amounts in ${[...found].join(' and ')} count alike`;
+}
+
+/** 0,125 shows that a comma separates fractions, and 0.125 that a point does: then 1,234 may be either. */
+function decimalSigns({ points, commas, eithers, fractions, ...column }: ColumnFacts) {
+  const areUnclear = points + commas > eithers && column.pointed.largest > column.comma.largest;
+  if (eithers === points || fractions === 0 || !areUnclear) return undefined;
+  return 'some cells have a decimal point and others a decimal comma, and "1,234" counts as thousands';
+}
+
+/** Doubts about numbers that mean different things in one column, though each can be read. */
+export function mixedDoubts(columns: readonly ColumnFacts[]): readonly string[] {
+  return columns.flatMap((column) =>
+    [percentages(column), currencies(column), decimalSigns(column)].flatMap((found) =>
+      found === undefined ? [] : [`${nameOf(column)}: ${found}; write all cells in one way`],
+    ),
+  );
+}

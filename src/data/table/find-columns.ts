@@ -4,14 +4,10 @@ import { didYouMean } from '../../base/suggest.ts';
 import { quoted, errorAt } from '../parse/codes.ts';
 import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
 import { folded } from './rewritten-names.ts';
-import { someOf } from '../lists.ts';
+import { someOf, upTo } from '../lists.ts';
+import type { ColumnPlace } from './schema.ts';
 
-export type Named = {
-  readonly name: string;
-  /** Its name in the file: several columns may have it. */
-  readonly heading: string;
-  readonly at: number;
-};
+export type Named = Required<ColumnPlace>;
 
 function unknownColumn(columns: readonly Named[], text: string, option: string): SystemError {
   const names = columns.map(({ name, at }) => (name === '' ? String(at) : name));
@@ -65,18 +61,8 @@ export function findColumn(columns: readonly Named[], text: string, option: stri
   refuse(`${rule}\ntheir numbers tell them apart: ${numbers.join(', ')}`);
 }
 
-export function namedColumns({
-  names,
-  headings,
-  fields,
-}: {
-  readonly names: readonly string[];
-  readonly headings: readonly string[];
-  readonly fields: number;
-}): readonly Named[] {
-  return Array.from({ length: fields }, (_, at) => {
-    return { name: names[at] ?? '', heading: headings[at] ?? '', at };
-  });
+export function namedColumns({ names, headings, fields }: CsvShape): readonly Named[] {
+  return upTo(fields).map((at) => ({ name: names[at] ?? '', heading: headings[at] ?? '', at }));
 }
 
 function requireLike(first: Probe, other: Probe): void {

@@ -1,6 +1,5 @@
 // Reads the columns of a later file in the terms of a model: by their recorded forms, cell by cell, so that a row
 // means the same in a file of its own, among others, and in a program.
-import type { SystemError } from '../../base/errors.ts';
 import { amountIn } from '../cells/amounts.ts';
 import { western } from '../cells/western.ts';
 import { dateForms, type ColumnFacts } from './facts.ts';
@@ -9,13 +8,16 @@ import { nameOf } from './names.ts';
 import { asComma, asPoint } from './numbers.ts';
 import { formOf, type CellForm, type FeatureColumn, type Schema } from './schema.ts';
 import type { TableOptions } from '../load/sample-options.ts';
+import type { FilePlacing } from './plan.ts';
+import type { Probe } from '../probe/shapes.ts';
+import { errorAt, quoted } from '../parse/codes.ts';
 
 type LaterFile = {
   readonly schema: Schema;
   readonly table: TableOptions;
   /** Workbooks, Parquet and JSON have numbers themselves: a point is their decimal sign. */
   readonly typed: boolean;
-  readonly refuse: (column: ColumnFacts) => SystemError;
+  readonly probe: Probe;
 };
 
 function laterForm(form: CellForm, { table, typed }: LaterFile): CellForm {
@@ -49,13 +51,19 @@ export function inLaterFile(
   if (part !== undefined || (kind !== 'number' && kind !== 'date')) return feature;
   // A single row may have an unreadable cell, just like a row of many.
   if (kind === 'number' && column !== undefined && column.rows >= 10 && hasNoNumbers(column)) {
-    throw file.refuse(column);
+    const { path = file.probe.path, line = file.probe.dataLine, text = '' } = column.odd ?? {};
+    throw errorAt(
+      path,
+      line,
+      1,
+      `${nameOf(column)} had numbers in the training data`,
+      quoted(text),
+    );
   }
   return { ...feature, form: laterForm(formOf(feature, file.schema), file) };
 }
 
 type Reading = { readonly column: ColumnFacts; readonly form: CellForm };
-type MaybeReading = { readonly [Key in keyof Reading]: Reading[Key] | undefined };
 
 type Conventions = { readonly before: Habits; readonly now: Habits };
 
@@ -104,10 +112,18 @@ function orderDoubt({ column, form }: Reading, { now }: Conventions): string[] {
 }
 
 /** Doubts about cells with two readings, where the file shows another convention than the form that decides. */
-export function formDoubts(readings: readonly MaybeReading[], conventions: Conventions): string[] {
-  return readings.flatMap(({ column, form }) => {
+export function formDoubts(
+  { features, label }: FilePlacing,
+  columns: readonly ColumnFacts[],
+  conventions: Conventions,
+): string[] {
+  const forms = features.map(({ feature, field }) => ({
+    at: field,
+    form: 'form' in feature ? feature.form : undefined,
+  }));
+  return [...forms, ...(label ? [label] : [])].flatMap(({ at, form }) => {
+    const column = columns[at];
     if (column === undefined || form === undefined) return [];
-    const reading = { column, form };
-    return [...decimalDoubt(reading, conventions), ...orderDoubt(reading, conventions)];
+    return [decimalDoubt, orderDoubt].flatMap((doubt) => doubt({ column, form }, conventions));
   });
 }

@@ -7,70 +7,57 @@
 //
 // Tables of plain numbers take one pass of a faster kernel: csv.ts presumes their columns.
 import { SystemError } from '../../base/errors.ts';
-import type { Labelling, SampleBlock } from '../dataset.ts';
-import { parseFiles, type Parsed } from '../load/files.ts';
+import { parseFiles, type Parsed, type FilePlan } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
 import { numberGroups, classesOf } from '../load/classes.ts';
 import { ownRows, shareOf } from '../load/shares.ts';
-import { houseRows, type Sampled } from '../load/housing.ts';
+import { houseRows } from '../load/housing.ts';
 import { denseBlocks, denseLayout, sketched, blockOf } from '../load/text-samples.ts';
 import { lacksLabel } from '../missing.ts';
 import type { Probe, Probes } from '../probe/shapes.ts';
 import type { Step } from '../tasks.ts';
-import { cellDoubts, dateNotes, rowDoubts, totals, type Totals } from './doubts.ts';
-import { namedColumns } from './find-columns.ts';
-import { knownTexts, PLAN_CELLS, planCells, recordsOf } from './plan.ts';
-import { columnNames, type FeatureColumn, type Schema } from './schema.ts';
+import { cellDoubts, dateNotes, rowDoubts, tallied } from './doubts.ts';
+import { knownTexts, PLAN_CELLS, planCells, type FilePlacing } from './plan.ts';
+import { columnNames, type Schema } from './schema.ts';
 import { plansOf, shapeOf } from './profile.ts';
 import { adopt, study, type Studied } from './study.ts';
 import { takeTargets, widthsOf } from './targets.ts';
-import { withPlainMeans, withWeightedMeans, type PlacedRows } from './weighted-means.ts';
+import { weightsIn, withMeans, type PlacedRows } from './weighted-means.ts';
 import type { LoadedSamples, SamplesOptions } from '../load/sample-options.ts';
+import type { TableRules } from '../parse/rules.ts';
+import { placeIntegers, sumOf } from '../lists.ts';
+import { plainSamples } from '../dataset.ts';
 
-/** The schema with the mean of each column, which fills missing cells, and with the last date of each column of dates. */
-function withMeans(schema: Schema, { numbers }: Totals, records: readonly number[]): Schema {
-  const features = schema.features.map((feature, i): FeatureColumn => {
-    const [sum = 0, count = 0, , largest = 0] = numbers.subarray(4 * records[i]!);
-    const last = feature.kind === 'date' && count > 0 && { last: largest };
-    if (!('mean' in feature)) return { ...feature, ...last };
-    return { ...feature, mean: count === 0 ? 0 : Math.fround(sum / count), ...last };
-  });
-  return { ...schema, features };
-}
-
-/** Steps that fill missing cells with the mean of their column. In columns without a mean the cells stay missing. */
-function fillSteps(
-  { arena }: Session,
-  blocks: readonly SampleBlock[],
-  { schema, columns, stride }: { schema: Schema; columns: number; stride: number },
-): Step[] {
+/** Fills missing cells with the mean of their column. In columns without a mean the cells stay missing. */
+async function fillCells(
+  session: Session,
+  { blocks, columns, stride }: PlacedRows,
+  schema: Schema,
+) {
+  const { arena } = session;
   const means = arena.allocate(columns * 4);
   arena.f32.fill(NaN, means / 4, means / 4 + columns);
   for (const feature of schema.features) {
     if ('mean' in feature) arena.f32[means / 4 + feature.to] = feature.mean ?? NaN;
   }
-  return blocks.map(({ rows, nonzeros: n, x, index, value }): Step => {
-    return stride === 0
-      ? { op: 'table_fill_entries', n, means, index, value }
-      : { op: 'table_fill_rows', rows, columns, stride, means, x };
+  const steps = blocks.map(({ rows, nonzeros: n, x, index, value }): Step => {
+    if (stride === 0) return { op: 'table_fill_entries', n, means, index, value };
+    return { op: 'table_fill_rows', rows, columns, stride, means, x };
   });
+  await session.steps(steps);
 }
 
-const weighSteps = (
-  { arena }: Session,
-  blocks: readonly SampleBlock[],
-  { features }: Schema,
-): Step[] =>
-  features.flatMap((feature): Step[] => {
-    if (feature.kind !== 'words' || feature.rarity === undefined) return [];
-    const { to: first, rarity } = feature;
-    const count = rarity.length;
-    const at = arena.allocate(count * 4);
-    arena.f32.set(rarity, at / 4);
-    return blocks.map(({ rows, rowStart, index, value }) => {
-      return { op: 'table_weigh', rows, rowStart, index, value, first, count, rarity: at };
-    });
-  });
+/** Weighs the counts of words by their rarity. */
+async function weighWords(session: Session, { blocks }: PlacedRows, { features }: Schema) {
+  for (const feature of features) {
+    if (feature.kind !== 'words' || feature.rarity === undefined) continue;
+    const count = feature.rarity.length;
+    const rarity = session.arena.allocate(count * 4);
+    session.arena.f32.set(feature.rarity, rarity / 4);
+    const step = { op: 'table_weigh', first: feature.to, count, rarity } as const;
+    await session.steps(blocks.map((block) => ({ ...block, ...step })));
+  }
+}
 
 /** Sparse rows are smaller where few of the columns are set in a row. */
 const isSparse = (columns: number, features: number) => columns > 2 * features + 8;
@@ -84,186 +71,121 @@ const hasWords = ({ placing }: Studied): boolean =>
 function layoutOf(training: Studied, like: SamplesOptions['like']): Layout {
   const { schema, placing } = training;
   const columns = widthsOf(schema) + (schema.targets ?? []).length;
-  const sparse =
-    like === undefined
-      ? hasWords(training) || isSparse(columns, placing.features.length)
-      : like.storage === 'csr';
+  const isSmaller = hasWords(training) || isSparse(columns, placing.features.length);
+  const sparse = like === undefined ? isSmaller : like.storage === 'csr';
   return { columns, sparse, stride: sparse ? 0 : Math.ceil(columns / 4) * 4 };
 }
 
+/** Plans that read the cells of a table as `placing` says. */
 export async function planRows(
   session: Session,
   probes: Probes,
-  { placing, schema }: Pick<Studied, 'placing' | 'schema'>,
-  { like, labels = 'class', table = {}, compared = false }: SamplesOptions,
-  { columns, stride }: Layout,
+  placing: FilePlacing,
+  rows: Pick<TableRules, 'columns' | 'stride' | 'labelled' | 'gaps'>,
 ) {
-  const { arena } = session;
-  const cells = planCells(shapeOf(probes[0]).fields, placing);
-  const plan = arena.allocate(cells.byteLength);
-  arena.i32.set(cells, plan / 4);
-  const known = await session.ask(knownTexts(shapeOf(probes[0]).fields, placing, schema));
-  const { missing = 'mean' } = table;
-  const gaps = missing === 'drop' ? 'drop' : missing === 'error' ? 'refuse' : 'fill';
-  const needsLabel =
-    schema.targets === undefined &&
-    labels !== 'none' &&
-    (like === undefined || (compared && placing.label !== undefined));
-  const cut = placing.features.flatMap(({ feature, field }) =>
-    feature.kind === 'words' && feature.cut === true ? [field] : [],
-  );
-  const plans = plansOf(probes, ({ delimiter, comment, fields }) => ({
-    kind: 'table',
-    delimiter,
-    comment,
-    fields,
+  const { fields } = shapeOf(probes[0]);
+  const cells = planCells(fields, placing);
+  const own = {
     records: cells.length / PLAN_CELLS,
-    plan,
-    known,
-    columns,
-    stride,
-    labelled: needsLabel,
-    gaps: like === undefined ? gaps : 'fill',
+    plan: placeIntegers(session.arena, cells),
+    known: await session.ask(knownTexts(fields, placing)),
     ids: placing.id >= 0,
-    cut,
-  }));
-  return { plans, needsLabel, records: cells.length / PLAN_CELLS };
+    cut: placing.features.flatMap(({ feature, field }) => ('cut' in feature ? [field] : [])),
+  };
+  return plansOf(probes, (form) => ({ kind: 'table', ...form, ...rows, ...own }));
 }
 
-/** The rules by which plain numbers are read; `label`: the column of the label, −1: none. */
-const plainPlans = (
+/** The plans by which the rows are read. `labelled`: rows without a label are left out. */
+async function plansFor(
+  session: Session,
   probes: Probes,
-  label: number,
-  labels: Labelling,
-  { columns, stride }: Layout,
-) =>
-  plansOf(probes, ({ delimiter, fields }) => ({
-    kind: 'csv',
-    delimiter,
-    fields,
-    labelColumn: label,
-    keep: columns,
-    stride,
-    promised: Infinity,
-    targets: labels === 'number' ? 'numbers' : 'texts',
-  }));
+  { plain, placing, schema }: Studied,
+  options: SamplesOptions & Layout,
+) {
+  const { like, labels, table = {}, compared = false, columns, stride } = options;
+  if (plain !== undefined) {
+    const targets = labels === 'number' ? 'numbers' : 'texts';
+    const own = {
+      labelColumn: plain.label,
+      keep: columns,
+      stride,
+      promised: Infinity,
+      targets,
+    } as const;
+    return {
+      plans: plansOf(probes, (form) => ({ kind: 'csv', ...form, ...own })),
+      labelled: false,
+    };
+  }
+  const missing = like === undefined ? table.missing : undefined;
+  const gaps = missing === 'drop' ? 'drop' : missing === 'error' ? 'refuse' : 'fill';
+  const isAsked = like === undefined || (compared && placing.label !== undefined);
+  const labelled = schema.targets === undefined && labels !== 'none' && isAsked;
+  const plans = await planRows(session, probes, placing, { columns, stride, labelled, gaps });
+  return { plans, labelled };
+}
 
-const withoutLabels = ({ pieces }: Parsed): Step[] =>
-  pieces.flatMap(({ rows: n, target: x, here }): Step[] =>
-    here ? [{ op: 'i32_fill', n, a: -1, x }] : [],
-  );
+async function parseRows(
+  given: Session,
+  plans: readonly FilePlan[],
+  options: SamplesOptions & Layout,
+) {
+  const { like, labels = 'class', housing, columns, sparse } = options;
+  if (like?.storage === 'f32') given.setWide();
+  const session = await houseRows(given, plans, housing, (found) => {
+    const dense = !sparse && { ...denseLayout(columns, !found.bytesOnly), nonzeros: 0 };
+    return { ...sketched(found, labels), storage: 'csr', columns, ...dense };
+  });
+  const counted = await parseFiles(session, plans, 'shared');
+  // One number that is no byte, on any host, makes all later chunks f32.
+  if (!counted.bytesOnly) session.setWide();
+  return { session, parsed: await shareOf(session, plans, counted) };
+}
 
 /** Wider tables have no schema: their columns are numbers, by position. */
 export const SCHEMA_COLUMNS = 100_000;
+
 /** A note of the kernel for plain numbers: some have a zero in front. */
 const CODES = 1;
 
-/** @throws ERR_DATA for numbers with a zero in front, which a closer look takes for codes */
-function requireNumbers({ path }: Probe, { notes }: Parsed, { columns }: Layout): void {
-  if ((notes & CODES) === 0 || columns > SCHEMA_COLUMNS) return;
-  throw new SystemError('ERR_DATA', `${path}: numbers have a zero in front`);
-}
-
-/** @throws ERR_DATA for rows without a label, which a closer look leaves out */
-function requireLabels({ path }: Probe, { unknown }: Awaited<ReturnType<typeof classesOf>>): void {
-  if (unknown.some(lacksLabel)) throw new SystemError('ERR_DATA', `${path}: rows have no label`);
-}
-
-/** Puts parsed rows into blocks, fills missing cells with means, and weighs words. */
-async function finishBlocks(
+/** Finds the classes of the rows. @throws ERR_DATA for plain rows that need a closer look */
+async function labelRows(
   session: Session,
-  { pieces, rows: all }: Parsed,
-  {
-    schema: given,
-    columns,
-    sparse,
-    isOrdered,
-    isFull,
-    weighted,
-  }: Layout & {
-    readonly schema: Schema;
-    readonly isOrdered: boolean;
-    /** No cell is missing. */
-    readonly isFull: boolean;
-    /** The schema with means by the weights of the rows, where they have some. */
-    readonly weighted: (schema: Schema, rows: PlacedRows) => Promise<Schema>;
-  },
+  parsed: Parsed,
+  { plain, placing }: Studied,
+  options: SamplesOptions & Layout,
 ) {
-  const wide = session.isWide();
-  const { storage, stride, blocks } = sparse
-    ? { storage: 'csr' as const, stride: 0, blocks: pieces.map(blockOf) }
-    : await denseBlocks(session, pieces, columns);
-  const own = ownRows(session, blocks, { rows: all, stride, storage });
-  const schema = await weighted(given, { ...own, rows: all, storage, columns, stride });
-  const here = blocks.filter(({ rows }, i) => rows > 0 && pieces[i]?.here === true);
-  if ((sparse || wide) && !isFull) {
-    await session.steps(fillSteps(session, here, { schema, columns, stride }));
+  const { like, compared, columns } = options;
+  const closer = (what: string) =>
+    new SystemError('ERR_DATA', `${parsed.pieces[0]?.path}: ${what}`);
+  // Such numbers are codes.
+  if (plain && like === undefined && parsed.notes & CODES && columns <= SCHEMA_COLUMNS) {
+    throw closer('numbers have a zero in front');
   }
-  // The entries of each row are in the order of the file's columns, which differs between files.
-  const sorted = here.map(({ rows, rowStart, index, value }): Step => {
-    return { op: 'csr_sort_rows', rows, rowStart, index, value };
-  });
-  if (!isOrdered) await session.steps(sorted);
-  await session.steps(weighSteps(session, here, schema));
-  return { blocks, stride, storage, schema };
+  const found = await classesOf(session, parsed.pieces, options);
+  // Such rows are left out.
+  if (plain && like?.schema && compared && found.unknown.some(lacksLabel))
+    throw closer('rows have no label');
+  if (placing.label !== undefined) return found;
+  const bare = parsed.pieces.filter(({ here }) => plain && here);
+  await session.steps(bare.map(({ rows: n, target: x }) => ({ op: 'i32_fill', n, a: -1, x })));
+  return { ...found, classes: like?.classes ?? [] };
 }
 
 /** The names of the rows: their groups, or the ids in a column of the table. */
 async function rowNames(
   parsed: Parsed,
-  { path, id }: { readonly path: string; readonly id: string | undefined },
+  probe: Probe,
+  { id }: FilePlacing,
   { group }: SamplesOptions,
-): Promise<Pick<LoadedSamples, 'ids' | 'groups'>> {
+) {
   if (group !== undefined) {
-    return { groups: await numberGroups(parsed, `${path}: ${group} is empty`) };
+    return { groups: await numberGroups(parsed, `${probe.path}: ${group} is empty`) };
   }
-  if (id === undefined) return {};
   const parts = parsed.pieces.flatMap(({ names: lines, rows }) =>
     rows === 0 ? [] : { rows, lines },
   );
-  return { ids: { column: id, parts } };
-}
-
-function sketchTable(found: Sampled, labels: Labelling, { columns, sparse }: Layout) {
-  const form = sparse
-    ? { storage: 'csr' as const, stride: 0 }
-    : denseLayout(columns, !found.bytesOnly);
-  const nonzeros = sparse ? found.nonzeros : 0;
-  return { ...sketched(found, labels), ...form, columns, base: 0, nonzeros };
-}
-
-/**
- * Adds the means of the columns, by the weights of the rows, to the schema of a training set. The schema of a model
- * has means.
- */
-const meansBy =
-  (session: Session, probe: Probes[0], options: SamplesOptions, isPlain: boolean) =>
-  async (given: Schema, rows: PlacedRows): Promise<Schema> => {
-    if (options.like !== undefined) return given;
-    const schema = isPlain ? await withPlainMeans(session, given, rows) : given;
-    const named = namedColumns(shapeOf(probe));
-    return withWeightedMeans(session, schema, named, { ...rows, ...options });
-  };
-
-async function parseRows(
-  given: Session,
-  probes: Probes,
-  options: SamplesOptions,
-  { training, layout }: { readonly training: Studied; readonly layout: Layout },
-) {
-  const { like, labels = 'class', housing } = options;
-  if (like?.storage === 'f32') given.setWide();
-  const { plans, needsLabel } =
-    training.plain === undefined
-      ? await planRows(given, probes, training, options, layout)
-      : { plans: plainPlans(probes, training.plain.label, labels, layout), needsLabel: false };
-  const session = await houseRows(given, plans, housing, (found) =>
-    sketchTable(found, labels, layout),
-  );
-  const counted = await parseFiles(session, plans, 'shared');
-  // One number that is no byte, on any host, makes all later chunks f32.
-  if (!counted.bytesOnly) session.setWide();
-  return { session, parsed: await shareOf(session, plans, counted), needsLabel };
+  return id < 0 ? {} : { ids: { column: shapeOf(probe).names[id] ?? 'id', parts } };
 }
 
 const lackingIn = ({ placing: { label }, schema: { targets } }: Studied): string =>
@@ -280,64 +202,51 @@ export async function loadTable(
   asked: SamplesOptions,
   presumed?: Studied,
 ): Promise<LoadedSamples> {
-  const { like, compared } = asked;
+  const { like } = asked;
   const [first] = probes;
   const known = like?.schema;
-  const training: Studied =
-    presumed ??
-    (known === undefined
-      ? await study(given, probes, asked)
-      : await adopt(given, probes, known, asked));
-  const { labels = asked.labels ?? 'class' } = training;
-  const options = { ...asked, labels };
-  const { placing, plain } = training;
+  const training =
+    presumed ?? (await (known ? adopt(given, probes, known, asked) : study(given, probes, asked)));
+  const { placing, plain, labels = asked.labels ?? 'class' } = training;
   const { targets } = training.schema;
-  const layout = layoutOf(training, like);
-  const { columns, sparse } = layout;
-  const { session, parsed, needsLabel } = await parseRows(given, probes, options, {
-    training,
-    layout,
-  });
-  if (plain && like === undefined) requireNumbers(first, parsed, layout);
-  const records = recordsOf(shapeOf(first).fields, placing);
-  const sums = totals(parsed, records.count);
-  const merged = await classesOf(session, parsed.pieces, options);
-  if (plain && known && compared === true) requireLabels(first, merged);
-  const isLabelled = placing.label !== undefined;
-  if (plain && !isLabelled) await session.steps(withoutLabels(parsed));
-  const { blocks, schema, ...form } = await finishBlocks(session, parsed, {
-    ...layout,
-    schema: known ?? withMeans(training.schema, sums, records.features),
-    weighted: meansBy(session, first, options, plain !== undefined),
-    isFull: plain !== undefined,
-    isOrdered: !sparse || (known?.named !== true && !hasWords(training)),
-  });
+  const options = { ...asked, labels, ...layoutOf(training, like) };
+  const { columns, sparse } = options;
+  const { plans, labelled } = await plansFor(given, probes, training, options);
+  const { session, parsed } = await parseRows(given, plans, options);
   const { pieces, rows } = parsed;
-  const shared = { rows, ...form };
-  const lacking = needsLabel || targets ? lackingIn(training) : undefined;
-  const read = { placing, sums, records: records.features };
-  const id = placing.id < 0 ? undefined : (shapeOf(first).names[placing.id] ?? 'id');
+  const cells = tallied(parsed, shapeOf(first).fields, placing);
+  const { classes, warnings } = await labelRows(session, parsed, training, options);
+  const { blocks, ...form } = sparse
+    ? { storage: 'csr' as const, stride: 0, blocks: pieces.map(blockOf) }
+    : await denseBlocks(session, pieces, columns);
+  const own = { rows, columns, ...form, ...ownRows(session, blocks, { rows, ...form }) };
+  const schema = like
+    ? training.schema
+    : await withMeans(session, { ...training, cells }, own, weightsIn(first, asked));
+  const here = { ...own, blocks: blocks.filter((block, i) => block.rows > 0 && pieces[i]!.here) };
+  if (form.storage !== 'u8' && !plain) await fillCells(session, here, schema);
+  // The entries of each row are in the order of the file's columns, which differs between files.
+  if (sparse && (known?.named === true || hasWords(training))) {
+    await session.steps(here.blocks.map((block) => ({ op: 'csr_sort_rows', ...block })));
+  }
+  await weighWords(session, here, schema);
   const samples: LoadedSamples = {
-    kind: 'samples',
+    ...plainSamples,
     format: 'csv',
     labels: targets ? 'none' : labels,
-    ...shared,
-    columns,
-    scale: 1,
-    base: 0,
-    nonzeros: sparse ? pieces.reduce((sum, piece) => sum + piece.nonzeros, 0) : 0,
-    ...ownRows(session, blocks, shared),
-    classes: isLabelled ? merged.classes : (like?.classes ?? []),
+    ...own,
+    nonzeros: sumOf(pieces, ({ nonzeros }) => nonzeros),
+    classes,
     columnNames: plain && !schema.named ? [] : columnNames(schema),
     schema,
-    ...(!isLabelled && { unlabelled: true as const }),
-    ...(await rowNames(parsed, { path: first.path, id }, options)),
-    notes: [...training.notes, ...dateNotes(read, options)],
+    ...(placing.label === undefined && { unlabelled: true as const }),
+    ...(await rowNames(parsed, first, placing, options)),
+    notes: [...training.notes, ...dateNotes(cells, options)],
     warnings: [
       ...training.doubts,
-      ...rowDoubts(parsed, first.path, lacking),
-      ...cellDoubts(read, options),
-      ...merged.warnings,
+      ...rowDoubts(parsed, first.path, labelled || targets ? lackingIn(training) : undefined),
+      ...cellDoubts(cells, options),
+      ...warnings,
     ],
   };
   if (targets === undefined) return samples;

@@ -8,6 +8,7 @@ import { SUBTOTAL } from '../probe/below.ts';
 import { distinctNumbers, numberRange, type ColumnFacts } from './facts.ts';
 import { nameOf } from './names.ts';
 import type { FilePlacing, LabelPlan } from './plan.ts';
+import { sumOf } from '../lists.ts';
 
 /** With fewer different numbers one of them may be the sum of the others by chance. */
 const DISTINCT = 10;
@@ -61,6 +62,7 @@ function spellingsOf(total: number, decimal: ',' | '.'): string[] {
   });
 }
 
+/** Columns of numbers to predict. */
 const predictedIn = ({ label, features }: FilePlacing): readonly Pick<LabelPlan, 'at' | 'form'>[] =>
   label !== undefined
     ? [label].filter(({ kind }) => kind === 'number')
@@ -68,17 +70,6 @@ const predictedIn = ({ label, features }: FilePlacing): readonly Pick<LabelPlan,
         const isNumber = feature.kind === 'number' && !('categories' in feature);
         return needed && isNumber ? [{ at: field, form: feature.form ?? {} }] : [];
       });
-
-/** Texts that are no labels in this table, and a doubt that says so. */
-function noLabels(columns: readonly ColumnFacts[], { at, form }: Pick<LabelPlan, 'at' | 'form'>) {
-  const column = columns[at];
-  if (column === undefined) return [];
-  const { decimal = '.' } = form;
-  const total = totalIn(column, decimal);
-  if (total === undefined) return [];
-  const doubt = `${nameOf(column)}: ${total} is the sum of all others, so its row has totals and is left out`;
-  return [{ at, texts: spellingsOf(total, decimal), doubt }];
-}
 
 const hasName = ({ heading, odd, texts }: ColumnFacts) =>
   heading !== '' && (odd?.text === heading || texts.has(heading));
@@ -108,11 +99,7 @@ function withoutNames(columns: readonly ColumnFacts[]) {
 }
 
 /** Finds lines that are no rows, such as subtotals and repeated names, and leaves them out of the columns. */
-export function withoutTotals(all: readonly ColumnFacts[]): {
-  readonly columns: ColumnFacts[];
-  readonly noRows: ReadonlyMap<number, readonly string[]>;
-  readonly doubts: readonly string[];
-} {
+export function withoutTotals(all: readonly ColumnFacts[]) {
   const noRows = new Map<number, readonly string[]>();
   const doubts: string[] = [];
   const { columns, shows } = withoutNames(all);
@@ -133,7 +120,7 @@ export function withoutTotals(all: readonly ColumnFacts[]): {
         });
     if (sums.length === 0) return column;
     noRows.set(at, [...(noRows.get(at) ?? []), ...sums]);
-    const cells = sums.reduce((sum, text) => sum + (texts.get(text) ?? 0), 0);
+    const cells = sumOf(sums, (text) => texts.get(text) ?? 0);
     rows = Math.max(rows, cells);
     const which =
       cells === 1 ? '1 row sums up others and is' : `${cells} rows sum up others and are`;
@@ -146,17 +133,24 @@ export function withoutTotals(all: readonly ColumnFacts[]): {
   return { columns: found, noRows, doubts };
 }
 
-/** The reading of a file that leaves out rows of totals and repeated names, and doubts that say so. */
-export function withoutOddRows(
-  columns: readonly ColumnFacts[],
-  placing: FilePlacing,
-): { readonly placing: FilePlacing; readonly doubts: readonly string[] } {
-  const found = predictedIn(placing).flatMap((predicted) => noLabels(columns, predicted));
-  const texts = new Map(found.map((own) => [own.at, own.texts]));
-  const { label, noRows = [] } = placing;
+export type Profiled = ReturnType<typeof withoutTotals>;
+
+/** The reading of a file that leaves out all lines that are no rows, and doubts that say so. */
+export function withoutOddRows({ columns, noRows, doubts: odd }: Profiled, placing: FilePlacing) {
+  const noLabels = new Map<number, readonly string[]>();
+  const doubts = [...odd];
+  for (const { at, form } of predictedIn(placing)) {
+    const { decimal = '.' } = form;
+    const total = totalIn(columns[at]!, decimal);
+    if (total === undefined) continue;
+    noLabels.set(at, spellingsOf(total, decimal));
+    const rule = `${total} is the sum of all others, so its row has totals and is left out`;
+    doubts.push(`${nameOf(columns[at]!)}: ${rule}`);
+  }
+  const { label } = placing;
   const nameAt = (at: number) => columns[at]?.heading ?? '';
   // A repeated line of names has no class.
   const isNamed = [...noRows].some(([at, own]) => own.includes(nameAt(at)));
-  if (isNamed && label?.kind === 'class') texts.set(label.at, [nameAt(label.at)]);
-  return { placing: { ...placing, noLabels: texts }, doubts: found.map(({ doubt }) => doubt) };
+  if (isNamed && label?.kind === 'class') noLabels.set(label.at, [nameAt(label.at)]);
+  return { placing: { ...placing, noLabels, noRows }, doubts };
 }

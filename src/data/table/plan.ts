@@ -1,6 +1,5 @@
 // From judged columns to a schema, and from a schema and a file to the plan that the kernel follows.
-import { SystemError } from '../../base/errors.ts';
-import { quoted, errorAt } from '../parse/codes.ts';
+import { errorAt } from '../parse/codes.ts';
 import { amountOf } from '../cells/amounts.ts';
 import { readerOf, type Read } from '../cells/read.ts';
 import { trimmed, western } from '../cells/western.ts';
@@ -9,14 +8,12 @@ import type { KnownTask } from '../tasks.ts';
 import { numberRange, type ColumnFacts } from './facts.ts';
 import { MISSING, knownCodes, knownTask, type KnownText } from './codes.ts';
 import type { Habits, Judgement } from './judge.ts';
-import { nameOf } from './names.ts';
 import { besideDate, featuresOfParts } from './parts.ts';
 import { leftOutText } from './reasons.ts';
 import {
   dateColumn,
   placeOf,
   widthOf,
-  type ColumnPlace,
   type CellForm,
   type FeatureColumn,
   type LeftOut,
@@ -27,6 +24,7 @@ import {
 import { truthValues } from '../../base/truths.ts';
 import type { SamplesOptions, TableOptions } from '../load/sample-options.ts';
 import { upTo } from '../lists.ts';
+import type { Examined } from './study.ts';
 
 /** Operations of assembly/parse/table.ts. */
 const operation = {
@@ -64,9 +62,10 @@ export type FilePlacing = {
     /** Rows without a value of this feature are left out. */
     readonly needed?: boolean;
   }[];
-  readonly label: LabelPlan | undefined;
+  readonly label?: LabelPlan | undefined;
+  readonly habits: Habits;
   /** Tables of words of columns of texts, by field. */
-  readonly lexicons: ReadonlyMap<number, Numbering>;
+  readonly lexicons?: ReadonlyMap<number, Numbering>;
   /** A column that names the rows; −1: none. */
   readonly id: number;
   /** Codes that stand for missing values in any column. */
@@ -89,20 +88,7 @@ function frequent(categories: readonly string[], { texts }: ColumnFacts): readon
   return categories.filter((text) => kept.has(text));
 }
 
-const formOf = (judgement: Judgement) => ('form' in judgement ? { form: judgement.form } : {});
-
 type Whole = Exclude<Judgement, { readonly kind: 'out' | 'words' | 'numbers' | 'choices' }>;
-
-/** A column as it is: a number, or the number of its category; missing cells stay NaN. */
-function codedFeature(
-  column: ColumnFacts,
-  judgement: Whole,
-  place: ColumnPlace & { readonly to: number },
-): FeatureColumn {
-  if (judgement.kind !== 'category')
-    return { kind: judgement.kind, ...place, ...formOf(judgement) };
-  return { kind: 'code', ...place, categories: frequent(judgement.categories ?? [], column) };
-}
 
 /** True if all numbers of a column are the same: its only information is where they are missing. */
 export function hasOneNumber(column: ColumnFacts, judgement: Judgement): boolean {
@@ -118,6 +104,8 @@ type Reading = {
   readonly coded?: SamplesOptions['coded'] | undefined;
   /** Has the fields of columns of numbers whose missing cells stay NaN. */
   readonly gaps: { has(field: number): boolean };
+  /** The selected words of columns of texts, and their rarity. */
+  readonly words: ReadonlyMap<number, Pick<WordsColumn, 'words' | 'rarity' | 'cut'>>;
 };
 
 /** The feature of a column of any kind but texts. Missing cells get their own column if they tell more than the mean. */
@@ -125,40 +113,39 @@ function featureOf(
   column: ColumnFacts,
   judgement: Whole,
   to: number,
-  { missing, coded = false, gaps }: Reading,
+  reading: Reading,
 ): FeatureColumn {
+  const { missing, coded, gaps } = reading;
   const place = { ...placeOf(column), to };
-  if (coded === true) return codedFeature(column, judgement, place);
   const hasMissing = column.missing > 0;
   if (judgement.kind === 'category') {
     const categories = judgement.categories ?? [];
+    if (coded === true) return { kind: 'code', ...place, categories: frequent(categories, column) };
     const marked = hasMissing && { missing: to + categories.length };
     return { kind: 'category', ...place, categories, ...marked };
   }
   const { kind } = judgement;
-  const hasGaps = gaps.has(column.at) || (coded === 'numbers' && missing === undefined);
-  if (hasGaps) return { kind, ...place, ...formOf(judgement) };
+  const form = 'form' in judgement && { form: judgement.form };
+  const hasGaps =
+    coded === true || gaps.has(column.at) || (coded === 'numbers' && missing === undefined);
+  if (hasGaps) return { kind, ...place, ...form };
   const isMarked =
     missing === 'category' || (missing === undefined && hasOneNumber(column, judgement));
-  const marked = hasMissing && isMarked && { missing: to + 1 };
-  return { kind, ...place, mean: 0, ...formOf(judgement), ...marked };
+  return { kind, ...place, mean: 0, ...form, ...(hasMissing && isMarked && { missing: to + 1 }) };
 }
 
-type Words = ReadonlyMap<number, Pick<WordsColumn, 'words' | 'rarity' | 'cut'>>;
-
+/** The features of a column, behind the `others`. */
 function featuresOf(
   column: ColumnFacts,
   judgement: Exclude<Judgement, { readonly kind: 'out' }>,
-  to: number,
-  {
-    words,
-    others,
-    ...reading
-  }: Reading & { readonly words: Words; readonly others: readonly FeatureColumn[] },
+  others: readonly FeatureColumn[],
+  reading: Reading,
 ): readonly FeatureColumn[] {
   const coded = reading.coded === true;
+  const last = others.at(-1);
+  const to = last === undefined ? 0 : last.to + widthOf(last);
   if (judgement.kind === 'words') {
-    return [{ kind: 'words', ...placeOf(column), to, ...(words.get(column.at) ?? { words: [] }) }];
+    return [{ kind: 'words', ...placeOf(column), to, words: [], ...reading.words.get(column.at) }];
   }
   if (judgement.kind === 'numbers' || judgement.kind === 'choices') {
     return featuresOfParts(column, judgement, to, coded);
@@ -171,34 +158,17 @@ function featuresOf(
 /** The schema of a training set. @throws ERR_DATA when no column is left to learn from. */
 export function buildSchema(
   probe: Probe,
-  columns: readonly ColumnFacts[],
-  judged: ReadonlyMap<number, Judgement>,
-  {
-    label,
-    habits,
-    words,
-    ...reading
-  }: Reading & {
-    readonly label: ColumnFacts | undefined;
-    readonly habits: Habits;
-    /** The selected words of columns of texts, and their rarity. */
-    readonly words: Words;
-  },
+  { columns, judged, label, habits, targets }: Examined,
+  reading: Reading,
 ): Schema {
   const shape = probe.shape as CsvShape;
   const features: FeatureColumn[] = [];
   const leftOut: LeftOut[] = [];
-  let to = 0;
   for (const column of columns) {
     const judgement = judged.get(column.at);
-    if (column.at === label?.at || judgement === undefined) continue;
-    if (judgement.kind === 'out') {
-      leftOut.push({ ...placeOf(column), why: judgement.why });
-      continue;
-    }
-    const own = featuresOf(column, judgement, to, { ...reading, words, others: features });
-    features.push(...own);
-    to += own.reduce((width, feature) => width + widthOf(feature), 0);
+    if (column.at === label?.at || targets.includes(column.at) || judgement === undefined) continue;
+    if (judgement.kind === 'out') leftOut.push({ ...placeOf(column), why: judgement.why });
+    else features.push(...featuresOf(column, judgement, features, reading));
   }
   if (features.length === 0) {
     const rule = 'there must be a column to learn from besides the label';
@@ -255,13 +225,9 @@ export function recordsOf(
   const met = new Set<number>();
   let count = fields;
   const recordAt = (field: number) => (met.size < met.add(field).size ? field : count++);
-  return {
-    features: features.map(({ field }) => recordAt(field)),
-    rows: new Map([...(noRows?.keys() ?? [])].map((field) => [field, count++])),
-    get count() {
-      return count;
-    },
-  };
+  const own = features.map(({ field }) => recordAt(field));
+  const rows = new Map([...(noRows?.keys() ?? [])].map((field) => [field, count++]));
+  return { features: own, rows, count };
 }
 
 /** The cells of a plan for a feature that is a part of what its column says. */
@@ -304,7 +270,7 @@ export function planCells(fields: number, placing: FilePlacing): Int32Array {
       set(at, own, records.features[i]);
     } else if (feature.kind === 'category') set(field, [operation.text, -1, 0, missing, coded]);
     else if (feature.kind === 'words') {
-      const { table = 0, map = 0, shift = 0 } = lexicons.get(field) ?? {};
+      const { table = 0, map = 0, shift = 0 } = lexicons?.get(field) ?? {};
       set(field, [operation.words, feature.to, map, -1, table, shift, feature.words.length]);
     } else if (feature.kind === 'truth' || feature.kind === 'code')
       set(field, [operation.text, feature.to, 0, missing, coded]);
@@ -328,8 +294,8 @@ export function planCells(fields: number, placing: FilePlacing): Int32Array {
 }
 
 /** Texts that a file may have. Each text of a record sets a column of the data to a value. */
-export function knownTexts(fields: number, placing: FilePlacing, schema: Schema): KnownTask {
-  const { features, label, codes, noLabels, noRows, texts: read } = placing;
+export function knownTexts(fields: number, placing: FilePlacing): KnownTask {
+  const { features, label, codes, noLabels, noRows, texts: read, habits } = placing;
   const records = recordsOf(fields, placing);
   // Codes come first, as the first entry of a text counts.
   const known = knownCodes(
@@ -352,7 +318,7 @@ export function knownTexts(fields: number, placing: FilePlacing, schema: Schema)
       knowRead(field, field, VALUE, (text) =>
         Math.fround(amountOf(western(text), decimal, negative)),
       );
-    if (written) knowRead(field, field, VALUE, readerOf(dateColumn(form), schema));
+    if (written) knowRead(field, field, VALUE, readerOf(dateColumn(form), habits));
   };
   noLabels?.forEach((own, field) => own.forEach((text) => know(text, field, MISSING, 0)));
   noRows?.forEach((own, field) =>
@@ -363,7 +329,7 @@ export function knownTexts(fields: number, placing: FilePlacing, schema: Schema)
     const { kind, to, part } = feature;
     const record = records.features[i]!;
     if (part?.of === 'number' || part?.of === 'choice') {
-      knowRead(field, record, to, readerOf(feature as NumberColumn, schema));
+      knowRead(field, record, to, readerOf(feature as NumberColumn, habits));
     } else if (part !== undefined) continue;
     else if ('form' in feature && feature.form !== undefined) knowForm(field, feature.form);
     else if (kind === 'truth')
@@ -375,19 +341,4 @@ export function knownTexts(fields: number, placing: FilePlacing, schema: Schema)
     }
   }
   return knownTask(known);
-}
-
-/** The error for a column that has another kind than in the training data. */
-export function mismatch(probe: Probe, column: ColumnFacts, feature: FeatureColumn): SystemError {
-  const kinds = {
-    number: 'numbers',
-    date: 'dates',
-    truth: 'truth values',
-    category: 'categories',
-    code: 'categories',
-    words: 'texts',
-  };
-  const rule = `${nameOf(column)} had ${kinds[feature.kind]} in the training data`;
-  const { path, line, text } = column.odd ?? { path: probe.path, line: probe.dataLine, text: '' };
-  return errorAt(path, line, 1, rule, quoted(text));
 }

@@ -2,7 +2,7 @@
 import { parseFiles, requireRows, type FilePlan } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
 import { chunksTogether } from '../parse/profile.ts';
-import type { Rules } from '../parse/rules.ts';
+import type { Rules, LineForm } from '../parse/rules.ts';
 import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
 import { gatherFacts, type ColumnFacts } from './facts.ts';
 import { knownCodes, knownTask } from './codes.ts';
@@ -10,8 +10,11 @@ import { upTo } from '../lists.ts';
 
 export const shapeOf = (probe: Probe) => probe.shape as CsvShape;
 
-export const plansOf = (probes: Probes, rules: (shape: CsvShape) => Rules): FilePlan[] =>
-  probes.map((probe) => ({ probe, rules: rules(shapeOf(probe)) }));
+export const plansOf = (probes: Probes, rules: (form: LineForm) => Rules): FilePlan[] =>
+  probes.map((probe) => {
+    const { delimiter, comment, fields } = shapeOf(probe);
+    return { probe, rules: rules({ delimiter, comment, fields }) };
+  });
 
 type Look = {
   readonly asTexts: readonly number[];
@@ -27,12 +30,12 @@ export async function profile(
   const { fields } = shapeOf(probes[0]);
   const missing =
     codes.length === 0 ? 0 : await session.ask(knownTask(knownCodes(upTo(fields), codes)));
-  const plans = plansOf(probes, ({ delimiter, comment, fields }) => {
-    return { kind: 'profile', delimiter, comment, fields, missing, ...look };
-  }).map((plan): FilePlan => {
-    const { bytes } = plan.probe;
-    return { ...plan, together: chunksTogether(bytes, session.pool.chunkBytes, fields) };
-  });
+  const plans = plansOf(probes, (form) => ({ kind: 'profile', ...form, missing, ...look })).map(
+    (plan) => ({
+      ...plan,
+      together: chunksTogether(plan.probe.bytes, session.pool.chunkBytes, fields),
+    }),
+  );
   const parsed = await parseFiles(session, plans, 'shared');
   requireRows(parsed.rows, probes[0].path);
   return gatherFacts(shapeOf(probes[0]), parsed.pieces, parsed.rows);

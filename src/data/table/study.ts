@@ -1,6 +1,6 @@
 // Determines the columns of a table: for a training set by their cells, for a later file by the schema of a model.
 import { CUT } from '../parse/cut-words.ts';
-import { SystemError } from '../../base/errors.ts';
+import { refuse, SystemError } from '../../base/errors.ts';
 import { numberWords, openLexicon } from '../corpus/lexicon.ts';
 import type { Labelling } from '../dataset.ts';
 import { parseFiles } from '../load/files.ts';
@@ -18,22 +18,24 @@ import {
   tooDistinct,
   type Habits,
   type Judgement,
+  type Judged,
 } from './judge.ts';
 import { findColumn, findColumns } from './find-columns.ts';
 import { farValueDoubts, mayHaveCode } from './far-values.ts';
 import { formDoubts, inLaterFile } from './later-forms.ts';
 import { matchSchema } from './match.ts';
-import { mixedDoubts } from './mixed.ts';
 import { identifierIn, nameOf, namesRows } from './names.ts';
 import { plansOf, profile, shapeOf } from './profile.ts';
 import { allColumns, checkTargets, fieldsOf, judgeTarget, widthsOf } from './targets.ts';
 import { asComma, asPoint, habitsOf, leftOutDoubt, present, thousandsDoubts } from './numbers.ts';
-import { withoutOddRows, withoutTotals } from './odd-rows.ts';
+import { withoutOddRows, withoutTotals, type Profiled } from './odd-rows.ts';
 import { mayHaveParts, TEXTS, textsFor, textsMax } from './parts.ts';
-import { buildSchema, mismatch, type FilePlacing, type LabelPlan, type Numbering } from './plan.ts';
+import { buildSchema, type FilePlacing, type LabelPlan, type Numbering } from './plan.ts';
 import { isProse, leftOutText } from './reasons.ts';
 import type { CellForm, Schema, WordsColumn } from './schema.ts';
 import type { SamplesOptions, TableOptions } from '../load/sample-options.ts';
+import { mixedDoubts } from './doubts.ts';
+import { where } from '../lists.ts';
 
 /**
  * By column number, the option that gives a column another role than a feature or the label: weights of the rows, or
@@ -64,13 +66,6 @@ export type Studied = {
   readonly plain?: { readonly label: number };
 };
 
-type Judgements = {
-  readonly habits: Habits;
-  readonly doubts: readonly string[];
-  readonly notes: readonly string[];
-  readonly judged: Map<number, Judgement>;
-};
-
 /** Number of the column that names the groups of the rows; −1: none is asked for. @throws ERR_CONFIG */
 function groupAt(
   columns: readonly ColumnFacts[],
@@ -99,23 +94,18 @@ function namedColumns(
   const targets = fieldsOf(columns, options);
   const drop = find('drop');
   const roles = rolesOf(columns, options);
-  const defaults = () => {
+  const chosen = (): Partial<DefaultLabel> => {
+    if (label !== 'last') return { column: columns[findColumn(columns, label, 'label')] };
+    if (labels === 'none') return {};
     const habits = habitsOf(columns, table, { delimiter, before: undefined });
     const others = new Map([...[...drop].map((at) => [at, 'drop'] as const), ...roles]);
     return defaultLabel(columns, { habits, table, named: hasHeader, roles: others });
   };
-  const hasLabel = targets.length === 0 && (labels !== 'none' || label !== 'last');
-  const { column: target, doubt }: Partial<DefaultLabel> = !hasLabel
-    ? {}
-    : label === 'last'
-      ? defaults()
-      : { column: columns[findColumn(columns, label, 'label')] };
-  const [text, categorical, numeric, only] = [
-    find('text'),
-    find('categorical'),
-    find('numeric'),
-    find('columns'),
-  ];
+  const { column: target, doubt } = targets.length === 0 ? chosen() : {};
+  const kinds = (['text', 'categorical', 'numeric'] as const).map(
+    (kind) => [kind, find(kind)] as const,
+  );
+  const only = find('columns');
   const group = groupAt(columns, options, target?.at);
   return {
     target,
@@ -125,11 +115,8 @@ function namedColumns(
     group,
     roles,
     isUsed: (at: number) => at !== group && !drop.has(at) && (only.size === 0 || only.has(at)),
-    kindOf(at: number) {
-      if (text.has(at)) return 'text';
-      if (categorical.has(at)) return 'categorical';
-      return numeric.has(at) || roles.has(at) ? 'numeric' : undefined;
-    },
+    kindOf: (at: number) =>
+      kinds.find(([, own]) => own.has(at))?.[0] ?? (roles.has(at) ? 'numeric' : undefined),
   };
 }
 
@@ -142,7 +129,7 @@ function judgeColumns(
   table: TableOptions,
   named: Named,
   takesCounts = false,
-): Judgements {
+): Omit<Judged, 'judgement'> & { habits: Habits; judged: Map<number, Judgement> } {
   const { path } = probe;
   const shape = shapeOf(probe);
   const habits = habitsOf(columns, table, { delimiter: shape.delimiter, before: undefined });
@@ -174,22 +161,13 @@ function judgeColumns(
   return { habits, doubts, notes, judged };
 }
 
-/** The judgement of a column of categories, all of whose texts are known. */
-function judgeCategories(
-  column: ColumnFacts,
-  {
-    isAsked,
-    most,
-    path,
-  }: { readonly isAsked: boolean; readonly most: number; readonly path: string },
-): Judgement {
-  const why = isAsked ? undefined : tooDistinct(column);
+/** The judgement of a column of categories, all of whose texts are known: at most `most`. */
+function judgeCategories(column: ColumnFacts, named: Named, most: number, path: string): Judgement {
+  const why = named.kindOf(column.at) === 'categorical' ? undefined : tooDistinct(column);
   if (why !== undefined) return { kind: 'out', why };
-  if (column.many) {
-    const rule = `${nameOf(column)} has more than ${most} categories`;
-    throw new SystemError('ERR_DATA', `${path}: ${rule}; --drop leaves it out`);
-  }
-  return { kind: 'category', categories: [...column.texts.keys()].sort() };
+  if (!column.many) return { kind: 'category', categories: [...column.texts.keys()].sort() };
+  const rule = `${nameOf(column)} has more than ${most} categories`;
+  throw new SystemError('ERR_DATA', `${path}: ${rule}; --drop leaves it out`);
 }
 
 /** Reads a table and judges its columns. `mayHave`: true for a column to read again, in search of codes such as 999. */
@@ -200,50 +178,62 @@ export async function examine(
   mayHave = mayHaveCode,
 ) {
   const { table = {} } = options;
-  const { path } = probes[0];
+  const [first] = probes;
   const codes = codesOf(table.missingValues);
-  const look = { asTexts: [] as number[], distinctMax: CATEGORIES + 1, codes };
-  const lookAgain = async (how: typeof look) => withoutTotals(await profile(session, probes, how));
-  let { columns, noRows, doubts: odd } = await lookAgain(look);
-  if (columns.some(mayHaveParts)) {
-    look.distinctMax = TEXTS;
-    ({ columns, noRows, doubts: odd } = await lookAgain(look));
+  let distinctMax = CATEGORIES + 1;
+  const look = async (asTexts: readonly number[] = []) =>
+    withoutTotals(await profile(session, probes, { asTexts, distinctMax, codes }));
+  let found = await look();
+  if (found.columns.some(mayHaveParts)) {
+    distinctMax = TEXTS;
+    found = await look();
   }
-  const named = namedColumns(columns, shapeOf(probes[0]), options);
-  const { target, targets, doubt } = named;
-  let judged = judgeColumns(columns, probes[0], table, named);
-  const open = [...judged.judged].flatMap(([at, found]) =>
-    !named.isPredicted(at) && found.kind === 'category' && found.categories === undefined
-      ? [at]
-      : [],
+  const named = namedColumns(found.columns, shapeOf(first), options);
+  const { target, targets, doubt, isPredicted } = named;
+  let all = judgeColumns(found.columns, first, table, named);
+  const open = [...all.judged].flatMap(([at, own]) =>
+    !isPredicted(at) && own.kind === 'category' && own.categories === undefined ? [at] : [],
   );
   if (open.length > 0) {
-    const most = (table.categorical ?? []).length > 0 ? CATEGORIES_MAX : CATEGORIES + 1;
-    const distinctMax = Math.max(most, look.distinctMax);
-    ({ columns, noRows, doubts: odd } = await lookAgain({ asTexts: open, distinctMax, codes }));
-    judged = judgeColumns(columns, probes[0], table, named);
+    if ((table.categorical ?? []).length > 0) distinctMax = CATEGORIES_MAX;
+    found = await look(open);
+    all = judgeColumns(found.columns, first, table, named);
     for (const at of open) {
-      const column = columns[at];
-      if (column === undefined) continue;
-      const isAsked = named.kindOf(at) === 'categorical';
-      judged.judged.set(at, judgeCategories(column, { isAsked, most: distinctMax - 1, path }));
+      all.judged.set(at, judgeCategories(found.columns[at]!, named, distinctMax - 1, first.path));
     }
   }
-  takeOnlyText(columns, judged.judged, named);
-  const more = columns
-    .filter(({ at }) => !named.isPredicted(at))
-    .flatMap((column) => leftOutDoubt(column, judged.judged.get(column.at)));
-  const label = target && (columns[target.at] ?? target);
-  const numbers = columns.filter(({ at }) => judged.judged.get(at)?.kind === 'number');
+  const { columns } = found;
+  const { judged, habits, notes = [] } = all;
+  takeOnlyText(columns, judged, named);
+  const features = columns.filter(({ at }) => !isPredicted(at));
+  const numbers = columns.filter(({ at }) => judged.get(at)?.kind === 'number');
   const far = await farValueDoubts(session, probes, numbers.filter(mayHave), codes);
-  const inFile = (own: readonly string[]) => own.map((text) => `${path}: ${text}`);
   const doubts = [
-    ...inFile([...(doubt === undefined ? [] : [doubt]), ...odd]),
-    ...judged.doubts,
-    ...more,
-    ...inFile([...mixedDoubts(numbers), ...far]),
+    ...inFile(first, doubt === undefined ? [] : [doubt]),
+    ...all.doubts,
+    ...features.flatMap((column) => leftOutDoubt(column, judged.get(column.at))),
+    ...inFile(first, [...mixedDoubts(numbers), ...far]),
   ];
-  return { columns, label, targets, named, ...judged, noRows, doubts };
+  const label = target && columns[target.at];
+  return { found, columns, label, targets, named, judged, habits, codes, notes, doubts };
+}
+
+const inFile = ({ path }: Probe, texts: readonly string[]) =>
+  texts.map((text) => `${path}: ${text}`);
+
+/**
+ * Completes the reading of a table with the texts that kernels do not read themselves. Lines that are no rows are left
+ * out, with doubts that say so, unless `everyLine` is to get a prediction.
+ */
+export function placed(
+  probe: Probe,
+  found: Profiled,
+  own: Omit<FilePlacing, 'texts'>,
+  everyLine = false,
+) {
+  const all = { ...own, texts: textsFor(own, found.columns) };
+  const { placing, doubts } = everyLine ? { placing: all, doubts: [] } : withoutOddRows(found, all);
+  return { placing, odd: inFile(probe, doubts) };
 }
 
 export type Examined = Awaited<ReturnType<typeof examine>>;
@@ -265,29 +255,23 @@ function takeOnlyText(
 async function judgeTargets(
   session: Session,
   probes: Probes,
-  { columns, targets, habits }: Pick<Examined, 'columns' | 'targets' | 'habits'>,
-  { schema, options }: { readonly schema: Schema; readonly options: SamplesOptions },
-): Promise<Pick<Schema, 'targets'>> {
-  if (targets.length === 0) return {};
+  { columns, targets, habits, codes }: Examined,
+  schema: Schema,
+  options: SamplesOptions,
+): Promise<Schema> {
+  if (targets.length === 0) return schema;
   const { labels = 'class', table = {}, kindOf } = options;
   if (table.joinCase === true) {
     const rule = '--join-case is for one column to predict';
     throw new SystemError('ERR_CONFIG', `${rule}, and --label names ${targets.length}`);
   }
-  const codes = codesOf(table.missingValues);
-  const listed = await profile(session, probes, {
-    asTexts: targets,
-    distinctMax: CATEGORIES_MAX,
-    codes,
-  });
+  const look = { asTexts: targets, distinctMax: CATEGORIES_MAX, codes };
+  const listed = await profile(session, probes, look);
   const given = { kind: labels === 'number' ? ('number' as const) : ('class' as const), why: '' };
   const how = { habits, kindOf: kindOf ?? (() => given) };
   const first = widthsOf(schema);
-  return {
-    targets: targets.map((at, i) =>
-      judgeTarget({ column: columns[at]!, listed: listed[at]! }, first + i, how),
-    ),
-  };
+  const seen = targets.map((at) => ({ column: columns[at]!, listed: listed[at]! }));
+  return { ...schema, targets: seen.map((one, i) => judgeTarget(one, first + i, how)) };
 }
 
 /** ln((1 + rows) / documents): a word in all documents counts next to nothing. A few digits are enough. */
@@ -303,27 +287,30 @@ async function tableOf(
   return { table, map: 0, shift: stops };
 }
 
-/** The words that several rows have in columns of texts, and the tables that number these words. */
+/**
+ * The words that several rows have in columns of texts, and the tables that number these words. @throws ERR_CONFIG for
+ * options about words, in a table without texts
+ */
 async function learnWords(
   session: Session,
   probes: Probes,
-  fields: readonly number[],
-  {
-    rows,
-    tfIdf,
-    pairs,
-  }: { readonly rows: number; readonly tfIdf: boolean; readonly pairs: boolean },
+  { columns, judged }: Examined,
+  { tfIdf, phrases: pairs = false }: TableOptions,
 ) {
+  const fields = where(columns, ({ at }) => judged.get(at)?.kind === 'words');
+  const asked = tfIdf === true ? '--tf-idf' : pairs ? '--phrases' : undefined;
+  if (fields.length === 0 && asked !== undefined) {
+    refuse(`${asked} is about words, and no column of texts was named: --text names them`);
+  }
   const words = new Map<number, Pick<WordsColumn, 'words' | 'rarity' | 'cut'>>();
   const lexicons = new Map<number, Numbering>();
   const [first] = probes;
+  const rows = columns[0]?.rows ?? 0;
   const alone = session.world.size === 1 || session.whole;
   for (const field of fields) {
     const lexicon = await openLexicon(session, probes, { known: [], pairs, numbers: true });
     const { table } = lexicon;
-    const plans = plansOf(probes, ({ delimiter, comment }) => {
-      return { kind: 'words', delimiter, comment, field, table };
-    });
+    const plans = plansOf(probes, (form) => ({ kind: 'words', ...form, field, table }));
     const { notes } = await parseFiles(session, plans, alone ? 'whole' : 'shared');
     const counted = { path: first.path, documents: rows, blocks: [], alone };
     const { vocabulary, documentsWith, map, shift } = await numberWords(session, lexicon, counted);
@@ -335,31 +322,9 @@ async function learnWords(
     const cut = (notes & CUT) !== 0 && { cut: true as const };
     words.set(field, { words: vocabulary, ...(tfIdf && { rarity }), ...cut });
     // The table of a host that has read a part of the texts lacks words.
-    const own = { table, map, shift };
-    lexicons.set(field, alone ? own : await tableOf(session, probes, vocabulary));
+    lexicons.set(field, alone ? { table, map, shift } : await tableOf(session, probes, vocabulary));
   }
   return { words, lexicons };
-}
-
-async function knowWords(
-  session: Session,
-  probes: Probes,
-  features: FilePlacing['features'],
-): Promise<Map<number, Numbering>> {
-  const lexicons = new Map<number, Numbering>();
-  for (const { feature, field } of features) {
-    if (feature.kind !== 'words') continue;
-    lexicons.set(field, await tableOf(session, probes, feature.words));
-  }
-  return lexicons;
-}
-
-/** @throws ERR_CONFIG for options about words, which a table without texts lacks */
-function refuseWords({ tfIdf, phrases }: TableOptions): void {
-  const asked = tfIdf === true ? '--tf-idf' : phrases === true ? '--phrases' : undefined;
-  if (asked === undefined) return;
-  const rule = `${asked} is about words, and no column of texts was named`;
-  throw new SystemError('ERR_CONFIG', `${rule}: --text names them`);
 }
 
 /** True for a column of plain numbers with fractions, which are no classes. */
@@ -378,77 +343,38 @@ export async function study(
   const { labels: asked = 'class', table = {}, coded } = options;
   const [first] = probes;
   const examined = await examine(session, probes, options);
-  const { columns, label, named, judged, habits, doubts } = examined;
-  const labels = options.kindOf !== undefined && isMeasured(label) ? 'number' : asked;
-  const texts = [...judged].flatMap(([at, { kind }]) => (kind === 'words' ? [at] : []));
-  if (texts.length === 0) refuseWords(table);
-  const { words, lexicons } = await learnWords(session, probes, texts, {
-    rows: columns[0]?.rows ?? 0,
-    tfIdf: table.tfIdf === true,
-    pairs: table.phrases === true,
-  });
-  const others = columns.filter(({ at }) => !examined.targets.includes(at));
-  const plain = buildSchema(first, others, judged, {
-    label,
-    habits,
-    words,
-    missing: table.missing,
-    coded,
-    gaps: named.roles,
-  });
-  const schema = {
-    ...plain,
-    ...(await judgeTargets(session, probes, examined, { schema: plain, options })),
-  };
-  const everyText = label !== undefined && named.kindOf(label.at) === 'categorical';
-  const plan =
-    labels === 'none' || label === undefined
-      ? undefined
-      : labelPlan(label, labels, { habits, everyText, path: first.path });
-  const form = plan?.kind === 'number' ? { form: plan.form } : {};
-  const codes = codesOf(table.missingValues);
+  const { found, columns, label: column, named, habits, codes, doubts } = examined;
+  const labels = options.kindOf !== undefined && isMeasured(column) ? 'number' : asked;
+  const { words, lexicons } = await learnWords(session, probes, examined, table);
+  const reading = { words, missing: table.missing, coded, gaps: named.roles };
+  const bare = buildSchema(first, examined, reading);
+  const schema = await judgeTargets(session, probes, examined, bare, options);
+  const everyText = column !== undefined && named.kindOf(column.at) === 'categorical';
+  const label = column && labelPlan(column, labels, { habits, everyText, path: first.path });
   const { group } = named;
-  const id = group < 0 && options.ids === true ? identifierIn(schema.leftOut, schema)?.at : group;
+  const id = group < 0 && options.ids ? (identifierIn(schema.leftOut, schema)?.at ?? -1) : group;
   const features = allColumns(schema).map((feature, i) => {
     return { feature, field: feature.at, needed: i >= schema.features.length };
   });
-  const { placing, doubts: odd } = withoutOddRows(columns, {
-    codes,
-    label: plan,
-    lexicons,
-    texts: textsFor({ features, label: plan }, columns),
-    noRows: examined.noRows,
-    id: id ?? -1,
-    features,
-  });
+  const { placing, odd } = placed(first, found, { features, label, habits, lexicons, codes, id });
+  const form = label?.kind === 'number' && { form: label.form };
+  const missing = codes.length > 0 && { missingValues: codes };
   return {
     labels,
-    schema: {
-      ...schema,
-      label: schema.label && { ...schema.label, ...form },
-      ...(codes.length > 0 && { missingValues: codes }),
-    },
+    schema: { ...schema, label: schema.label && { ...schema.label, ...form }, ...missing },
     placing,
     notes: [...leftOutText(first.path, schema.leftOut, columns), ...examined.notes],
-    doubts: [...doubts, ...odd.map((doubt) => `${first.path}: ${doubt}`)],
+    doubts: [...doubts, ...odd],
   };
 }
 
-function labelPlan(
-  column: ColumnFacts,
-  kind: 'class' | 'number',
-  {
-    habits,
-    everyText,
-    form,
-    path: first,
-  }: Pick<LabelPlan, 'everyText'> & {
-    readonly habits: Habits;
-    readonly path: string;
-    readonly form?: CellForm | undefined;
-  },
-): LabelPlan {
+/** `form`: the form of the numbers that a model has learnt. */
+type LabelHints = { habits: Habits; path: string; everyText: boolean; form?: CellForm | undefined };
+
+function labelPlan(column: ColumnFacts, kind: Labelling, hints: LabelHints): LabelPlan | undefined {
+  const { habits, everyText, form } = hints;
   const { at } = column;
+  if (kind === 'none') return undefined;
   if (kind === 'class') return { at, kind, form: {}, everyText };
   if (form !== undefined) return { at, kind, form, everyText };
   const found = judgeColumn(column, habits, { named: false, asked: undefined }).judgement;
@@ -456,7 +382,7 @@ function labelPlan(
   if (found.kind === 'number') return { at, kind, form: found.form, everyText };
   const all = present(column);
   const numbers = Math.max(asPoint(column), asComma(column));
-  const { path = first, line = 1, text } = column.odd ?? {};
+  const { path = hints.path, line = 1, text } = column.odd ?? {};
   const lacks =
     numbers > all / 2 ? `${all - numbers} of its ${all} values are none` : 'it has none';
   const rule = `${nameOf(column)} is to be predicted and must have numbers, ${lacks}`;
@@ -465,29 +391,6 @@ function labelPlan(
   throw errorAt(path, line, 1, rule, `${value}; ${remedy}`);
 }
 
-/** The columns of a later file, and the forms that read them. */
-const readingsIn = ({ features, label }: FilePlacing, columns: readonly ColumnFacts[]) => [
-  ...features.map(({ feature, field }) => {
-    return { column: columns[field], form: 'form' in feature ? feature.form : undefined };
-  }),
-  ...(label === undefined ? [] : [{ column: columns[label.at], form: label.form }]),
-];
-
-/** The column with the labels. New rows may have an empty one where the training data had the labels. */
-function labelsIn(
-  column: ColumnFacts | undefined,
-  { labels, compared }: SamplesOptions,
-): ColumnFacts | undefined {
-  if (column === undefined || labels === 'none') return undefined;
-  return present(column) === 0 && compared !== true ? undefined : column;
-}
-
-const totalsNotes = (probes: Probes): readonly string[] =>
-  probes.flatMap((probe) => {
-    const { totals } = shapeOf(probe);
-    return totals === undefined ? [] : [`${probe.path}: ${totals}`];
-  });
-
 /** Examines a file that is read in the terms of a model. */
 export async function adopt(
   session: Session,
@@ -495,64 +398,49 @@ export async function adopt(
   schema: Schema,
   options: SamplesOptions,
 ): Promise<Studied> {
-  const { labels = 'class', label = 'last', table = {} } = options;
+  const { labels = 'class', label: asked = 'last', table = {}, compared = false } = options;
   const [first] = probes;
-  const shape = shapeOf(first);
   const matched = matchSchema(first, schema);
   const codes = [...(schema.missingValues ?? []), ...codesOf(table.missingValues)];
   const look = { asTexts: [], distinctMax: textsMax(schema), codes };
-  const { columns, noRows, doubts: odd } = withoutTotals(await profile(session, probes, look));
-  const before = { decimal: schema.decimal, dayFirst: schema.dayFirst };
-  const habits = habitsOf(columns, table, { delimiter: shape.delimiter, before });
-  const typed = session.texts.of(first.path).table !== undefined;
+  const found = withoutTotals(await profile(session, probes, look));
+  const { columns } = found;
+  const now = habitsOf(columns, table, { delimiter: shapeOf(first).delimiter, before: schema });
+  const file = {
+    schema,
+    table,
+    typed: session.texts.of(first.path).table !== undefined,
+    probe: first,
+  };
   const features = allColumns(schema).flatMap((feature, i): FilePlacing['features'] => {
     const field = matched.fields[i] ?? 0;
-    if (field < 0) return [];
-    const refuse = (column: ColumnFacts) => mismatch(first, column, feature);
-    const own = inLaterFile(feature, columns[field], { schema, table, typed, refuse });
-    const needed = i >= schema.features.length && options.compared === true;
-    return [{ feature: own, field, needed }];
+    const needed = i >= schema.features.length && compared;
+    return field < 0
+      ? []
+      : [{ feature: inLaterFile(feature, columns[field], file), field, needed }];
   });
-  if (schema.targets !== undefined) checkTargets(schema.targets, columns, label);
-  const isKnown = label === 'last' || schema.targets !== undefined;
-  const named = isKnown ? matched.label : findColumn(columns, label, 'label');
-  const target = labelsIn(columns[named], options);
-  const used = new Set([...matched.fields, named]);
-  const others = columns.filter(({ at }) => !used.has(at));
-  const id = identifierIn(others, schema);
-  const group = groupAt(columns, options, target?.at);
-  const plan =
-    target === undefined || labels === 'none'
-      ? undefined
-      : labelPlan(target, labels, {
-          habits,
-          path: first.path,
-          form: schema.label?.name === target.name ? schema.label.form : undefined,
-          everyText: options.like?.classes.some(lacksLabel) === true,
-        });
-  const placing: FilePlacing = {
-    features,
-    codes,
-    lexicons: await knowWords(session, probes, features),
-    texts: textsFor({ features, label: plan }, columns),
-    ...(options.compared === true && { noRows }),
-    label: plan,
-    id: options.ids === true ? (id?.at ?? -1) : group,
-  };
-  const placed =
-    options.compared === true ? withoutOddRows(columns, placing) : { placing, doubts: [] };
-  return {
-    schema,
-    placing: placed.placing,
-    notes: matched.notes,
-    doubts: [
-      ...matched.doubts,
-      ...totalsNotes(probes),
-      ...[
-        ...formDoubts(readingsIn(placing, columns), { before, now: habits }),
-        ...placed.doubts,
-        ...(options.compared === true ? odd : []),
-      ].map((doubt) => `${first.path}: ${doubt}`),
-    ],
-  };
+  if (schema.targets !== undefined) checkTargets(schema.targets, columns, asked);
+  const isKnown = asked === 'last' || schema.targets !== undefined;
+  const at = isKnown ? matched.label : findColumn(columns, asked, 'label');
+  // New rows may have an empty column where the training data had the labels.
+  const target = columns[at] && (compared || present(columns[at]) > 0) ? columns[at] : undefined;
+  const everyText = options.like?.classes.some(lacksLabel) === true;
+  const form = schema.label?.name === target?.name ? schema.label?.form : undefined;
+  const label =
+    target && labelPlan(target, labels, { habits: now, path: first.path, form, everyText });
+  const group = groupAt(columns, options, label?.at);
+  const used = new Set([...matched.fields, at]);
+  const others = columns.filter((column) => !used.has(column.at));
+  const id = options.ids === true ? (identifierIn(others, schema)?.at ?? -1) : group;
+  const lexicons = new Map<number, Numbering>();
+  for (const { feature, field } of features) {
+    if (feature.kind === 'words')
+      lexicons.set(field, await tableOf(session, probes, feature.words));
+  }
+  const own = { features, label, habits: schema, lexicons, codes, id };
+  const { placing, odd } = placed(first, found, own, !compared);
+  const totals = probes.flatMap((probe) => inFile(probe, shapeOf(probe).totals ?? []));
+  const forms = inFile(first, formDoubts(placing, columns, { before: schema, now }));
+  const doubts = [...matched.doubts, ...totals, ...forms, ...odd];
+  return { schema, placing, notes: matched.notes, doubts };
 }

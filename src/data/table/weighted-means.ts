@@ -2,10 +2,15 @@
 import type { Samples } from '../dataset.ts';
 import type { Session } from '../load/session.ts';
 import { ofOwnRows } from '../load/shares.ts';
-import { findColumn, type Named } from './find-columns.ts';
+import { findColumn, namedColumns } from './find-columns.ts';
 import type { FeatureColumn, Schema } from './schema.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';
 import { allocateCleared } from '../../memory/arena.ts';
+import { shapeOf } from './profile.ts';
+import type { Probe } from '../probe/shapes.ts';
+import type { Studied } from './study.ts';
+import type { Tallied } from './doubts.ts';
+import { sumOf, upTo } from '../lists.ts';
 
 export type PlacedRows = Pick<Samples, 'rows' | 'blocks' | 'storage' | 'columns' | 'stride'>;
 
@@ -13,21 +18,23 @@ export type PlacedRows = Pick<Samples, 'rows' | 'blocks' | 'storage' | 'columns'
 const SUMMED_VALUES = 1 << 22;
 
 /** The schema with other means; a column without one keeps its own. */
-const withMeans = (schema: Schema, meanOf: (feature: FeatureColumn) => number): Schema => ({
+const meansOf = (
+  schema: Schema,
+  meanOf: (feature: FeatureColumn, i: number) => number,
+): Schema => ({
   ...schema,
-  features: schema.features.map((feature) => {
-    const mean = Math.fround(meanOf(feature));
+  features: schema.features.map((feature, i) => {
+    const mean = Math.fround(meanOf(feature, i));
     return 'mean' in feature && Number.isFinite(mean) ? { ...feature, mean } : feature;
   }),
 });
 
 /** The schema of a training set with the means of its columns, which have a number in each cell. */
-export async function withPlainMeans(
+async function withPlainMeans(
   session: Session,
   schema: Schema,
   { rows: all, columns, stride, storage, blocks }: PlacedRows,
 ): Promise<Schema> {
-  if (!schema.features.some((feature) => 'mean' in feature)) return schema;
   const { arena } = session;
   const parts: { blocks: number[]; rows: number }[] = [];
   for (const { rows, x } of blocks) {
@@ -45,14 +52,9 @@ export async function withPlainMeans(
     return { op: 'sums' as const, ...part, columns, stride, bytes, sums };
   });
   await session.steps(steps);
-  const own = Array.from({ length: columns }, (_, i) => {
-    return steps.reduce((sum, { sums }) => sum + (arena.f64[sums / 8 + i] ?? 0), 0);
-  });
+  const own = upTo(columns).map((i) => sumOf(steps, ({ sums }) => arena.f64[sums / 8 + i]!));
   const hosts = await ofOwnRows(session, own);
-  return withMeans(
-    schema,
-    ({ to }) => hosts.reduce((before, host) => before + (host[to] ?? 0), 0) / all,
-  );
+  return meansOf(schema, ({ to }) => sumOf(hosts, (host) => host[to] ?? 0) / all);
 }
 
 /** By column, Σ weight · number and Σ weight of the missing cells, then Σ weight of all rows; over all hosts. */
@@ -78,19 +80,33 @@ async function weightedSums(
   return (await ofOwnRows(session, [...own])).reduce(add, new Float64Array(size));
 }
 
-/** The schema of a training set with weighted means, if a column has weights. Missing cells must still be NaN. */
-export async function withWeightedMeans(
+/** The column of a table with the weights of its rows; −1: none. */
+export function weightsIn(probe: Probe, { rowColumns }: SamplesOptions): number {
+  const name = rowColumns?.['weights'];
+  return name === undefined ? -1 : findColumn(namedColumns(shapeOf(probe)), name, 'weights');
+}
+
+/**
+ * The schema of a training set with the means of its columns, and the last date of each column of dates. `weights`:
+ * the column by which the rows count in means. Missing cells must still be NaN.
+ */
+export async function withMeans(
   session: Session,
-  schema: Schema,
-  named: readonly Named[],
-  rows: PlacedRows & Pick<SamplesOptions, 'rowColumns'>,
+  { schema: given, plain, cells }: Studied & { readonly cells: readonly Tallied[] },
+  rows: PlacedRows,
+  weights: number,
 ): Promise<Schema> {
-  const name = rows.rowColumns?.['weights'];
-  const at = name === undefined ? -1 : findColumn(named, name, 'weights');
-  const weight = schema.features.find((feature) => feature.at === at)?.to;
-  const hasMeans = schema.features.some((feature) => 'mean' in feature);
-  if (weight === undefined || !hasMeans) return schema;
+  const features = given.features.map((feature, i) => {
+    const { count, largest } = cells[i]!;
+    return feature.kind === 'date' && count > 0 ? { ...feature, last: largest } : feature;
+  });
+  const dated = { ...given, features };
+  if (!features.some((feature) => 'mean' in feature)) return dated;
+  const schema = plain
+    ? await withPlainMeans(session, dated, rows)
+    : meansOf(dated, (_, i) => cells[i]!.sum / cells[i]!.count);
+  const weight = features.find((feature) => feature.at === weights)?.to;
+  if (weight === undefined) return schema;
   const sums = await weightedSums(session, rows, weight);
-  const all = sums[sums.length - 1]!;
-  return withMeans(schema, ({ to }) => sums[2 * to]! / (all - sums[2 * to + 1]!));
+  return meansOf(schema, ({ to }) => sums[2 * to]! / (sums.at(-1)! - sums[2 * to + 1]!));
 }
