@@ -78,7 +78,7 @@ type Table = {
 };
 
 const judgementOf = (column: ColumnFacts, { habits, table }: Table): Judgement =>
-  judgeColumn(column, habits, { ...table, named: true, asked: undefined }).judgement;
+  judgeColumn(column, habits, { ...table, named: true }).judgement;
 
 /** The reason why a column is no answer; undefined where it may be one. */
 function whyNone(column: ColumnFacts, table: Table): string | undefined {
@@ -167,12 +167,6 @@ export function labelChoice(
   const at = schema?.label?.at ?? last;
   const notLast = isGuessed && !isLastOf(samples, at);
   const isTime = labels === 'number' && schema?.label?.form?.times !== undefined;
-  return {
-    name: table.names[at] ?? '',
-    at,
-    isGuessed,
-    ...(notLast && { notLast }),
-    labels,
-    ...(isTime && { unit: 'hours' as const }),
-  };
+  const own = { name: table.names[at] ?? '', at, isGuessed, ...(notLast && { notLast }) };
+  return { ...own, labels, ...(isTime && { unit: 'hours' as const }) };
 }

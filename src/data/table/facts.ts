@@ -3,6 +3,7 @@
 import { assert } from '../../base/assert.ts';
 import type { PlacedPiece } from '../load/files.ts';
 import type { CsvShape } from '../probe/shapes.ts';
+import { countUp, sumOf } from '../lists.ts';
 
 export const FACTS_BYTES = 400;
 const WORDS = FACTS_BYTES / 4;
@@ -36,13 +37,14 @@ const counts = {
   /** Texts that are no number, date or time. */
   unread: 14,
   otherUnits: 15,
+  /** Dates that can be read with the day first, and with the month first: two of the forms of assembly/parse/dates.ts. */
+  dayFirsts: 18,
+  monthFirsts: 19,
   /** Numbers with the column's unit, by decimal sign as above. */
   unitPoints: 22,
   unitCommas: 23,
   unitEithers: 24,
 } as const;
-/** Words with one count for each of the six forms of dates. */
-const DATES = 16;
 
 /**
  * Places of the remaining facts in a record, in words of 4 bytes: number and address of the line with the first text,
@@ -82,8 +84,6 @@ export type ColumnFacts = Readonly<Record<keyof typeof counts | keyof typeof dou
     readonly heading: string;
     readonly at: number;
     readonly rows: number;
-    /** Texts that are dates, by `dateForms`. */
-    readonly dates: readonly number[];
     readonly unit: string;
     readonly unitFirst: boolean;
     /** Bits for how times are written. */
@@ -102,27 +102,21 @@ export type ColumnFacts = Readonly<Record<keyof typeof counts | keyof typeof dou
     readonly dated: boolean;
   };
 
-/** Forms of dates that no number has, in the order of assembly/parse/dates.ts. */
-export const dateForms = {
-  yearFirst: 0,
-  monthOnly: 1,
-  dayFirst: 2,
-  monthFirst: 3,
-  dayName: 4,
-  nameDay: 5,
-} as const;
-
 /** Bits of times like 1:02:15 and like 59:30. In a column with both, 59:30 has minutes and seconds. */
 export const BOTH_TIMES = 3;
 const UNIT_FIRST = 4;
 
-function both(one: Range, other: Range): Range {
-  return {
-    sum: one.sum + other.sum,
-    least: Math.min(one.least, other.least),
-    largest: Math.max(one.largest, other.largest),
-  };
-}
+const both = (one: Range, other: Range): Range => ({
+  sum: one.sum + other.sum,
+  least: Math.min(one.least, other.least),
+  largest: Math.max(one.largest, other.largest),
+});
+
+/** Number of the cells whose text passes a test. */
+export const cellsWith = (
+  texts: Iterable<readonly [string, number]>,
+  test: (text: string) => boolean,
+) => sumOf([...texts], ([text, cells]) => (test(text) ? cells : 0));
 
 /** Estimated number of different plain numbers in a column; Infinity if they are too many. */
 export function distinctNumbers({ numberBits }: ColumnFacts): number {
@@ -141,22 +135,15 @@ export function numberRange(column: ColumnFacts, decimal: ',' | '.'): Range {
   return both(both(column.plain, thousands), column.comma);
 }
 
-export type Records = {
-  readonly bytes: Uint8Array;
-  readonly i32: Int32Array;
-  readonly f64: Float64Array;
-};
-
 /** The records in `facts`. Records from another host may begin at any byte, and are then copied. */
-export function openRecords(facts: Uint8Array): Records {
+export function openRecords(facts: Uint8Array) {
   const bytes = facts.byteOffset % 8 === 0 ? facts : facts.slice();
-  const { buffer, byteOffset, length } = bytes;
-  return {
-    bytes,
-    i32: new Int32Array(buffer, byteOffset, length / 4),
-    f64: new Float64Array(buffer, byteOffset, length / 8),
-  };
+  const { buffer, byteOffset: at, length } = bytes;
+  const i32 = new Int32Array(buffer, at, length / 4);
+  return { bytes, i32, f64: new Float64Array(buffer, at, length / 8) };
 }
+
+type Records = ReturnType<typeof openRecords>;
 
 export const othersIn = (i32: Int32Array, column: number): number =>
   i32[column * WORDS + counts.others]!;
@@ -252,7 +239,6 @@ function columnOf(
     ...entriesOf(ranges, (place): Range => {
       return { sum: f64[place]!, least: f64[place + 1]!, largest: f64[place + 2]! };
     }),
-    dates: Array.from(i32.subarray(DATES, DATES + 6)),
     unit: Buffer.from(bytes.subarray(4 * UNIT, 4 * NUMBER_BITS))
       .toString()
       .replace(/\0+$/, ''),
@@ -302,7 +288,7 @@ export function gatherFacts(
     if (places.length === 0) continue;
     for (const [i, text] of texts.split('\n').entries()) {
       const known = columns[places[2 * i] ?? 0]?.texts;
-      known?.set(text, (known.get(text) ?? 0) + (places[2 * i + 1] ?? 0));
+      if (known !== undefined) countUp(known, text, places[2 * i + 1]);
     }
   }
   return columns;

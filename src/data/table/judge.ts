@@ -4,7 +4,7 @@ import { truthPairs } from '../../base/truths.ts';
 import { readerOf } from '../cells/read.ts';
 import { roleOf } from '../open/parts.ts';
 import { quoted } from '../parse/codes.ts';
-import { dateForms, distinctNumbers, plainRange, type ColumnFacts } from './facts.ts';
+import { distinctNumbers, plainRange, cellsWith, type ColumnFacts } from './facts.ts';
 import { marksNote, marksOf } from './marks.ts';
 import {
   DATE_NAME,
@@ -20,14 +20,14 @@ import { enough, hasIntegers, judgeNumber, present } from './numbers.ts';
 import { judgeChoices, judgeNumbers, numberedDay } from './parts.ts';
 import { dateColumn, type CellForm, type Reason } from './schema.ts';
 import type { TableOptions } from '../load/sample-options.ts';
+import { groupsOf } from '../lists.ts';
 
 /** Conventions for numbers and dates in a file: clear columns decide for the others. */
 export type Habits = { readonly decimal: ',' | '.'; readonly dayFirst: boolean };
 
 /** The kind of a column, and the reading of its cells: operations of assembly/parse/table.ts. */
 export type Judgement =
-  /** `unread`: cells that are no number, and count as missing. */
-  | { readonly kind: 'number'; readonly form: CellForm; readonly unread: number }
+  | { readonly kind: 'number'; readonly form: CellForm }
   | { readonly kind: 'date'; readonly form: CellForm }
   | { readonly kind: 'truth' }
   /** Several numbers in each cell, or several choices. */
@@ -84,19 +84,12 @@ const plainly = (text: string) =>
     .replace(/[\s.]+$/, '');
 
 /** Two categories that are probably one, written in two ways. */
-function alikeDoubts(column: ColumnFacts, categories: Iterable<string>): readonly string[] {
-  const seen = new Map<string, string>();
-  for (const text of categories) {
-    const other = seen.get(plainly(text));
-    if (other !== undefined) {
-      const pair = `${quoted(other)} and ${quoted(text)}`;
-      return [
-        `${nameOf(column)} has ${pair}, which count as two; write them alike to make them one`,
-      ];
-    }
-    seen.set(plainly(text), text);
-  }
-  return [];
+function alikeDoubts(column: ColumnFacts, categories: readonly string[]): readonly string[] {
+  const [one, other] =
+    [...groupsOf(categories, plainly).values()].find((all) => all.length > 1) ?? [];
+  if (one === undefined) return [];
+  const pair = `${quoted(one)} and ${quoted(other!)}`;
+  return [`${nameOf(column)} has ${pair}, which count as two; write them alike to make them one`];
 }
 
 /** A number with a unit, or with a blank and any word: 3 boxes and 5 bottles are measures, 12a and 12b are houses. */
@@ -223,11 +216,10 @@ function judgeWritten({ texts, many, dated, numbers }: ColumnFacts, all: number,
   if (many || dated || numbers > 0) return undefined;
   const form: CellForm = { dayFirst: habits.dayFirst, written: true };
   const read = readerOf(dateColumn(form), habits);
-  const cells = (some: readonly (readonly [string, number])[]) =>
-    some.reduce((sum, [text, own]) => (Number.isNaN(read(text)) ? sum : sum + own), 0);
+  const isDate = (text: string) => !Number.isNaN(read(text));
   const some = [...texts].slice(0, SHOWING);
-  if (2 * cells(some) < some.reduce((sum, [, own]) => sum + own, 0)) return undefined;
-  return enough(cells([...texts]), all) ? judged({ kind: 'date', form }) : undefined;
+  if (2 * cellsWith(some, isDate) < cellsWith(some, () => true)) return undefined;
+  return enough(cellsWith(texts, isDate), all) ? judged({ kind: 'date', form }) : undefined;
 }
 
 /** 9999-12-31 as days since 1970. */
@@ -243,11 +235,10 @@ function judgeDate(
 ): Judged | undefined {
   const marks = marksOf(column);
   const all = present(column) - marks.cells;
-  const { dates, dateTexts, shortYears } = column;
+  const { dateTexts, shortYears, dayFirsts: day, monthFirsts: month } = column;
   if (dateTexts === 0 || !enough(dateTexts, all)) return judgeWritten(column, all, habits);
   const missing = marks.texts.length > 0 && { missing: marks.texts };
   const notes = marksNote(column, marks);
-  const [day = 0, month = 0] = [dates[dateForms.dayFirst], dates[dateForms.monthFirst]];
   // Only a year of two digits at the beginning makes all texts dates: 95/01/26 beside 01/03/04.
   if (shortYears > Math.max(day, month) && enough(shortYears, all)) {
     const form = { dayFirst: true, yearFirst: true as const, ...missing };
@@ -274,15 +265,14 @@ function judgeDate(
   return { judgement: { kind: 'date', form: { dayFirst, ...missing } }, doubts, notes };
 }
 
-/** Judges the kind of a column. `named`: the columns have names, so a column without a name is an index. */
-export function judgeColumn(
-  column: ColumnFacts,
-  habits: Habits,
-  options: TableOptions & {
-    readonly named: boolean;
-    readonly asked: 'categorical' | 'numeric' | 'text' | undefined;
-  },
-): Judged {
+type Judging = TableOptions & {
+  /** The columns have names, so a column without a name is an index. */
+  readonly named: boolean;
+  readonly asked?: 'categorical' | 'numeric' | 'text' | undefined;
+};
+
+/** Judges the kind of a column. */
+export function judgeColumn(column: ColumnFacts, habits: Habits, options: Judging): Judged {
   const { named, asked } = options;
   if (present(column) === 0) return out('empty');
   if (asked === 'text') return judged({ kind: 'words' });

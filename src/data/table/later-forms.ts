@@ -2,7 +2,7 @@
 // means the same in a file of its own, among others, and in a program.
 import { amountIn } from '../cells/amounts.ts';
 import { western } from '../cells/western.ts';
-import { dateForms, type ColumnFacts } from './facts.ts';
+import type { ColumnFacts } from './facts.ts';
 import type { Habits } from './judge.ts';
 import { nameOf } from './names.ts';
 import { asComma, asPoint } from './numbers.ts';
@@ -97,10 +97,7 @@ function decimalDoubt({ column, form }: Reading, { before, now }: Conventions): 
 /** Doubt about 04/03/2001 where clear dates of the file have another order of day and month. */
 function orderDoubt({ column, form }: Reading, { now }: Conventions): string[] {
   const { dayFirst } = form;
-  const [day = 0, month = 0] = [
-    column.dates[dateForms.dayFirst],
-    column.dates[dateForms.monthFirst],
-  ];
+  const { dayFirsts: day, monthFirsts: month } = column;
   if (dayFirst === undefined || dayFirst === now.dayFirst || day === 0 || month === 0) return [];
   const [first, other, option] = dayFirst
     ? ['day', 'month', '--no-day-first']

@@ -4,12 +4,14 @@ import { numberOf } from '../cells/numbers.ts';
 import { readerOf } from '../cells/read.ts';
 import { western } from '../cells/western.ts';
 import { quoted, errorAt } from '../parse/codes.ts';
-import { BOTH_TIMES, dateForms, distinctNumbers, plainRange, type ColumnFacts } from './facts.ts';
+import { BOTH_TIMES, distinctNumbers, plainRange, cellsWith, type ColumnFacts } from './facts.ts';
 import type { Habits, Judged, Judgement } from './judge.ts';
-import { bitsIn, marksNote, marksOf, type Marks } from './marks.ts';
+import { bitsIn, marksNote, marksOf } from './marks.ts';
 import { nameOf, reference } from './names.ts';
 import type { CellForm } from './schema.ts';
 import type { TableOptions } from '../load/sample-options.ts';
+import type { CsvShape } from '../probe/shapes.ts';
+import { sumOf } from '../lists.ts';
 
 /** Largest share of cells in a column of numbers that are not numbers: typing errors, marks of missing values. */
 const ODD_SHARE = 0.05;
@@ -70,33 +72,24 @@ export function leftOutDoubt(column: ColumnFacts, judgement: Judgement | undefin
   return [`${nameOf(column)}: ${rule}: ${remedy}`];
 }
 
-/** Conventions for numbers and dates, from the columns that have a single reading. */
+/** Conventions for numbers and dates, from the columns that have a single reading. `before`: those of a model. */
 export function habitsOf(
   columns: readonly ColumnFacts[],
-  { decimal, dayFirst }: TableOptions,
-  { delimiter, before }: { readonly delimiter: number; readonly before: Habits | undefined },
+  asked: TableOptions,
+  { delimiter }: CsvShape,
+  before?: Habits,
 ): Habits {
-  let commas = 0;
-  let points = 0;
-  let days = 0;
-  let months = 0;
-  for (const column of columns) {
-    if (present(column) === 0) continue;
-    const sign = clearDecimal(column);
-    if (sign === ',') commas++;
-    if (sign === '.') points++;
-    const { dates, shortYears } = column;
-    const [day = 0, month = 0] = [dates[dateForms.dayFirst], dates[dateForms.monthFirst]];
-    // 95/01/26 says nothing about the order of day and month.
-    if (shortYears > Math.max(day, month)) continue;
-    if (day > month) days++;
-    if (month > day) months++;
-  }
-  const european = delimiter === 59;
-  const comma =
-    commas === points ? (before?.decimal ?? (european ? ',' : '.')) : commas > points ? ',' : '.';
-  const first = days === months ? (before?.dayFirst ?? true) : days > months;
-  return { decimal: decimal ?? comma, dayFirst: dayFirst ?? first };
+  const signs = columns.map(clearDecimal);
+  const commas = sumOf(signs, (sign) => (sign === ',' ? 1 : sign === '.' ? -1 : 0));
+  // 95/01/26 says nothing about the order of day and month.
+  const days = sumOf(columns, ({ dayFirsts: day, monthFirsts: month, shortYears }) =>
+    shortYears > Math.max(day, month) ? 0 : Math.sign(day - month),
+  );
+  const usual = before ?? { decimal: delimiter === 59 ? ',' : '.', dayFirst: true };
+  return {
+    decimal: asked.decimal ?? (commas === 0 ? usual.decimal : commas > 0 ? ',' : '.'),
+    dayFirst: asked.dayFirst ?? (days === 0 ? usual.dayFirst : days > 0),
+  };
 }
 
 /** Currencies before a number, besides codes such as CHF. Other letters are part of a name, as in A4. */
@@ -166,13 +159,11 @@ function amountsOf(column: ColumnFacts, all: number, habits: Habits): Reading | 
   // A zero in front makes codes of a column: '02134.
   if (many || [...texts.keys()].some((text) => /^['"=]0\d/.test(text))) return undefined;
   const negative = negativeIn([...texts.keys()].map(western));
-  const found = [...texts].map(([text, cells]) => {
-    const plain = western(text);
-    return { text: negative === undefined ? plain : withoutSide(plain), cells };
-  });
-  const amounts = found.flatMap(({ text, cells }) => {
+  const bare = (text: string) =>
+    negative === undefined ? western(text) : withoutSide(western(text));
+  const amounts = [...texts.keys()].map(bare).flatMap((text) => {
     const own = amountIn(text);
-    return own === undefined ? [] : [{ ...own, text, cells }];
+    return own === undefined ? [] : [{ ...own, text }];
   });
   const spans = amounts.flatMap(({ kind, factor }) => (kind === 'span' ? [factor] : []));
   const hasHours = new Set(spans).size > 1 || amounts.some(({ kind }) => kind === 'hours');
@@ -181,10 +172,10 @@ function amountsOf(column: ColumnFacts, all: number, habits: Habits): Reading | 
   const hasFlags = amounts.some(({ kind }) => kind === 'flag') && numbers + eithers >= BARE * all;
   if (!isClear && !hasFlags && negative === undefined) return undefined;
   const cellsBy = (decimal: ',' | '.') =>
-    found.reduce((sum, { text, cells }) => {
-      const digits = amountIn(text)?.digits ?? text;
-      return Number.isNaN(numberOf(digits, decimal)) ? sum : sum + cells;
-    }, 0);
+    cellsWith(
+      texts,
+      (text) => !Number.isNaN(numberOf(amountIn(bare(text))?.digits ?? bare(text), decimal)),
+    );
   const [points, commas] = [cellsBy('.'), cellsBy(',')];
   const either = fractions > 0 ? '.' : habits.decimal;
   const form: CellForm = {
@@ -194,9 +185,7 @@ function amountsOf(column: ColumnFacts, all: number, habits: Habits): Reading | 
     ...(hasHours && { times: 'hours' }),
   };
   const read = readerOf({ kind: 'number', name: '', at: 0, to: 0, form }, habits);
-  const isRead = ([text]: readonly [string, number]) => !Number.isNaN(read(text));
-  const cells = [...texts].filter(isRead).reduce((sum, [, own]) => sum + own, numbers);
-  return { form, cells };
+  return { form, cells: numbers + cellsWith(texts, (text) => !Number.isNaN(read(text))) };
 }
 
 /** The most frequent form of a column's numbers, and its count. */
@@ -265,15 +254,6 @@ function areMostly(column: ColumnFacts, cells: number, all: number): boolean {
   );
 }
 
-function notesOf(column: ColumnFacts, marks: Marks): string[] {
-  return [
-    ...marksNote(column, marks),
-    ...(column.limits > 0
-      ? [`${nameOf(column)}: limits such as <0.1 count as their number (${column.limits} cells)`]
-      : []),
-  ];
-}
-
 /**
  * A column of numbers; undefined for any other column. `asked`: the user has declared it as one.
  * @throws ERR_DATA for a declared column without numbers
@@ -299,13 +279,11 @@ export function judgeNumber(
   if (!asked && isNone) return undefined;
   const isDoubtful =
     form.times === undefined && isAmbiguous(column, all) && options.decimal === undefined;
+  const missing = marks.texts.length > 0 && { missing: marks.texts };
+  const limits = `${nameOf(column)}: limits such as <0.1 count as their number (${column.limits} cells)`;
   return {
-    judgement: {
-      kind: 'number',
-      form: { ...form, ...(marks.texts.length > 0 && { missing: marks.texts }) },
-      unread: all - cells,
-    },
+    judgement: { kind: 'number', form: { ...form, ...missing } },
     doubts: isDoubtful ? [decimalDoubt(column, form)] : [],
-    notes: notesOf(column, marks),
+    notes: [...marksNote(column, marks), ...(column.limits > 0 ? [limits] : [])],
   };
 }

@@ -83,11 +83,7 @@ function groupAt(
  * The columns that options name, by their numbers. `targets`: several to predict, in place of a target.
  * @throws ERR_CONFIG for a column that the table does not have
  */
-function namedColumns(
-  columns: readonly ColumnFacts[],
-  { delimiter, hasHeader }: CsvShape,
-  options: SamplesOptions,
-) {
+function namedColumns(columns: readonly ColumnFacts[], shape: CsvShape, options: SamplesOptions) {
   const { label = 'last', labels, table = {} } = options;
   const find = (option: 'categorical' | 'numeric' | 'text' | 'drop' | 'columns') =>
     findColumns(columns, table[option], option);
@@ -97,9 +93,9 @@ function namedColumns(
   const chosen = (): Partial<DefaultLabel> => {
     if (label !== 'last') return { column: columns[findColumn(columns, label, 'label')] };
     if (labels === 'none') return {};
-    const habits = habitsOf(columns, table, { delimiter, before: undefined });
+    const habits = habitsOf(columns, table, shape);
     const others = new Map([...[...drop].map((at) => [at, 'drop'] as const), ...roles]);
-    return defaultLabel(columns, { habits, table, named: hasHeader, roles: others });
+    return defaultLabel(columns, { habits, table, named: shape.hasHeader, roles: others });
   };
   const { column: target, doubt } = targets.length === 0 ? chosen() : {};
   const kinds = (['text', 'categorical', 'numeric'] as const).map(
@@ -132,7 +128,7 @@ function judgeColumns(
 ): Omit<Judged, 'judgement'> & { habits: Habits; judged: Map<number, Judgement> } {
   const { path } = probe;
   const shape = shapeOf(probe);
-  const habits = habitsOf(columns, table, { delimiter: shape.delimiter, before: undefined });
+  const habits = habitsOf(columns, table, shape);
   const doubts: string[] = shape.doubts.map((doubt) => `${path}: ${doubt}`);
   const notes: string[] = [];
   const judged = new Map<number, Judgement>();
@@ -142,9 +138,10 @@ function judgeColumns(
       judged.set(at, { kind: 'out', why: 'asked' });
       continue;
     }
+    const isNamed = shape.hasHeader && (!takesCounts || namesRows(column.heading));
     const found = judgeColumn(column, habits, {
       ...table,
-      named: shape.hasHeader && (!takesCounts || namesRows(column.heading)),
+      named: isNamed,
       asked: named.kindOf(at),
     });
     judged.set(at, found.judgement);
@@ -377,7 +374,7 @@ function labelPlan(column: ColumnFacts, kind: Labelling, hints: LabelHints): Lab
   if (kind === 'none') return undefined;
   if (kind === 'class') return { at, kind, form: {}, everyText };
   if (form !== undefined) return { at, kind, form, everyText };
-  const found = judgeColumn(column, habits, { named: false, asked: undefined }).judgement;
+  const found = judgeColumn(column, habits, { named: false }).judgement;
   if (found.kind === 'date') return { at, kind, form: { ...found.form, date: true }, everyText };
   if (found.kind === 'number') return { at, kind, form: found.form, everyText };
   const all = present(column);
@@ -405,7 +402,7 @@ export async function adopt(
   const look = { asTexts: [], distinctMax: textsMax(schema), codes };
   const found = withoutTotals(await profile(session, probes, look));
   const { columns } = found;
-  const now = habitsOf(columns, table, { delimiter: shapeOf(first).delimiter, before: schema });
+  const now = habitsOf(columns, table, shapeOf(first), schema);
   const file = {
     schema,
     table,
