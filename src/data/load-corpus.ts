@@ -4,7 +4,6 @@ import { SystemError } from '../base/errors.ts';
 import { loadBags } from './corpus/bags.ts';
 import { documentColumns, hasCounts } from './corpus/columns.ts';
 import { excerptsOf } from './corpus/excerpts.ts';
-import { finish, type LoadedCorpus } from './corpus/finish.ts';
 import { loadTexts } from './corpus/texts.ts';
 import type { Corpus } from './dataset.ts';
 import { imageName } from './images/header.ts';
@@ -16,8 +15,10 @@ import { probeFiles, requireFormat } from './load/files.ts';
 import { withSession, type Host, type Session } from './load/session.ts';
 import type { CsvShape, Format, Probes } from './probe/shapes.ts';
 import type { CorpusFacts, CorpusOptions } from './corpus/options.ts';
+import { finish, type LoadedCorpus } from './corpus/blocks.ts';
+import { sumOf } from './lists.ts';
 
-export type { LoadedCorpus } from './corpus/finish.ts';
+export type { LoadedCorpus } from './corpus/blocks.ts';
 
 const FORMATS: readonly Format[] = ['bow', 'lda-c', 'libsvm', 'mtx', 'text', 'csv'];
 
@@ -62,19 +63,17 @@ function foldersOf(
 /** Makes a table of files that are one document each. */
 async function gatherFiles(
   session: Session,
-  paths: readonly [string, ...string[]],
+  paths: readonly string[],
   options: CorpusOptions,
 ): Promise<readonly string[]> {
+  const [first = ''] = paths;
   const all = await namedFiles(paths, session.files.homeOf);
   const isPicture = ({ folder, name }: NamedFile) => folder !== undefined && imageName.test(name);
   const files = all.filter((file) => !isPicture(file));
   const left = all.filter(isPicture).map(({ name }) => name);
   if (files.length === 0) {
     const found = left.length > 0 ? 'images' : 'none';
-    throw new SystemError(
-      'ERR_DATA',
-      `${paths[0]}: the folder has no files of text; found ${found}`,
-    );
+    throw new SystemError('ERR_DATA', `${first}: the folder has no files of text; found ${found}`);
   }
   if (options.documents === 'lines') return files.map(({ path }) => path);
   const folders = foldersOf(files, options);
@@ -82,29 +81,11 @@ async function gatherFiles(
   const texts = files.map(({ path, name }, i) => {
     return { path, cells: folders === undefined ? [name] : [name, folders[i]] };
   });
-  await gatherTexts(session, paths[0], { names, files: texts, left });
-  return [paths[0]];
+  await gatherTexts(session, first, { names, files: texts, left });
+  return [first];
 }
 
-/**
- * The files to read, with a document a line. Rank 0 decides for all hosts: it makes a table of files that are one document
- * each.
- */
-const listFiles = (
-  session: Session,
-  paths: readonly [string, ...string[]],
-  options: CorpusOptions,
-): Promise<readonly string[]> =>
-  session.byFirst(async () => {
-    const [first] = paths;
-    if (session.texts.of(first).was.has(TEXTS)) return [first];
-    const others = paths.filter((path) => !session.given.has(path));
-    const folders = await Promise.all(others.map(isFolder));
-    const areFiles = folders.includes(true) || options.documents === 'files';
-    return areFiles ? gatherFiles(session, paths, options) : paths;
-  });
-
-/** The files, and whether they have counts of words. */
+/** The files with a document a line, and whether they have counts of words. */
 type Input = { readonly areCounts: boolean; readonly probes: Probes };
 
 async function inputOf(
@@ -112,17 +93,23 @@ async function inputOf(
   paths: readonly string[],
   options: CorpusOptions,
 ): Promise<Input> {
-  const { delimiter, header, textColumn, like } = options;
+  const { delimiter, header, textColumn, like, documents } = options;
   const format = textColumn === undefined ? options.format : 'csv';
+  // Rank 0 decides for all hosts: it makes a table of files that are one document each.
+  const lines = await session.byFirst(async () => {
+    if (paths.length === 0 || session.texts.of(paths[0]!).was.has(TEXTS)) return paths.slice(0, 1);
+    const folders = await Promise.all(
+      paths.filter((path) => !session.given.has(path)).map(isFolder),
+    );
+    const areFiles = folders.includes(true) || documents === 'files';
+    return areFiles ? gatherFiles(session, paths, options) : paths;
+  });
   // Each line gets a prediction, also below the table.
-  const everyLine = like !== undefined;
-  const ask = { purpose: 'corpus', format, delimiter, header, everyLine } as const;
-  const [path, ...more] = paths;
-  const lines = path === undefined ? [] : await listFiles(session, [path, ...more], options);
-  const probes = await probeFiles(session, lines, ask);
+  const ask = { format, delimiter, header, everyLine: like !== undefined };
+  const probes = await probeFiles(session, lines, { ...ask, purpose: 'corpus' });
   const [first] = probes;
   requireFormat(first.format, FORMATS, 'corpora');
-  if (first.format === 'text' && probes.length > 1 && options.documents === undefined) {
+  if (first.format === 'text' && probes.length > 1 && documents === undefined) {
     return inputOf(session, paths, { ...options, documents: 'files' });
   }
   const isText = first.format === 'text' || (first.format === 'csv' && !hasCounts(first, options));
@@ -155,10 +142,13 @@ async function read(
     const rule = '--phrases needs texts: counts do not say which words stand side by side';
     throw new SystemError('ERR_CONFIG', `${paths[0]}: ${rule}`);
   }
-  session.expect(input.probes.reduce((sum, { bytes }) => sum + bytes, 0));
+  session.expect(sumOf(input.probes, ({ bytes }) => bytes));
   const load = input.areCounts ? loadBags : loadTexts;
   const raw = await load(session, input.probes, options);
-  const corpus = { ...(await finish(session, raw)), ...labelColumnOf(input, options) };
+  const corpus = {
+    ...(await finish(session, input.probes[0], raw)),
+    ...labelColumnOf(input, options),
+  };
   const hasSets = known === undefined ? areSets(corpus.classes) : known.sets === true;
   return given.several === true && hasSets ? { ...corpus, sets: true } : corpus;
 }
@@ -179,11 +169,7 @@ export function loadExcerpts(
     }
     const { areCounts, probes } = await inputOf(session, paths, options);
     if (areCounts) return new Map();
-    return excerptsOf(
-      session,
-      probes,
-      documents.toSorted((a, b) => a - b),
-      options,
-    );
+    const ascending = documents.toSorted((a, b) => a - b);
+    return excerptsOf(session, probes, ascending, options);
   });
 }

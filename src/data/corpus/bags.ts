@@ -7,9 +7,8 @@ import type { BagShape, MtxShape, Probe, Probes } from '../probe/shapes.ts';
 import { mtxTriples, placeCoordinates } from '../load/coordinates.ts';
 import { parseFiles, requireRows, type FilePlan } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
-import { labelledBlocks, type RawBlock } from './blocks.ts';
+import { labelledBlocks, type RawBlock, type RawCorpus } from './blocks.ts';
 import { documentColumns } from './columns.ts';
-import type { RawCorpus } from './finish.ts';
 import { stopWordsOf } from './lexicon.ts';
 import { requireSameColumns } from '../table/find-columns.ts';
 import { plansOf, shapeOf } from '../table/profile.ts';
@@ -24,7 +23,6 @@ import { labelledAt } from '../targets.ts';
 const counts = {
   unknown: 0,
   dated: false,
-  named: false,
   chosen: false,
   remedies: {
     noWords: 'a document needs a word with a count above 0',
@@ -87,34 +85,22 @@ function baseOf({ probes, options }: Loading): -1 | 0 | 1 {
 
 async function loadLines(loading: Loading): Promise<RawCorpus> {
   const { session, probes, options, vocabulary } = loading;
-  const [{ path, format }] = probes;
   const wanted = baseOf(loading);
-  const plans = probes.map((probe) => bagPlan(probe, vocabulary, wanted));
-  const parsed = await parseShare(session, plans);
-  const { pieces, rows: documents } = parsed;
+  const plansFrom = (base: number) => probes.map((probe) => bagPlan(probe, vocabulary, base));
+  const parsed = await parseShare(session, plansFrom(wanted));
+  const { pieces } = parsed;
   const lowest = leastOf(pieces, (piece) => piece.lowest);
   const base = wanted >= 0 ? wanted : lowest === 0 ? 0 : 1;
   const highest = mostOf(pieces, (piece) => piece.highest, base - 1);
   const counted = vocabulary.length || highest - base + 1;
   if (highest - base >= counted) {
     // Words begin with 0, so one is too high: reading the files again reports its place.
-    await parseFiles(
-      session,
-      probes.map((probe) => bagPlan(probe, vocabulary, base)),
-    );
+    await parseFiles(session, plansFrom(base));
   }
   const labelled = probes.some(({ shape }) => (shape as BagShape).head === 'label');
   const known = labelled ? options.like?.classes : [];
   const labels = await labelledBlocks(session, parsed, { known, named: false });
-  return {
-    path,
-    format,
-    documents,
-    base,
-    ...labels,
-    ...counts,
-    ...(await wordsOf(loading, counted, base)),
-  };
+  return { base, ...labels, ...counts, ...(await wordsOf(loading, counted, base)) };
 }
 
 /**
@@ -152,17 +138,16 @@ const anyId = 2 ** 31 - 2;
 async function sizedOf({ session, vocabulary, options }: Loading, probe: Probe): Promise<Probe> {
   const { unsized, ...shape } = probe.shape as MtxShape;
   if (unsized === undefined) return probe;
-  const open = {
-    rows: anyId,
-    columns: anyId,
-    entries: Infinity,
-    shift: { row: 0, column: 0 },
-  } as const;
-  const plan = {
-    ...mtxTriples({ ...probe, shape: { ...shape, ...open } }, true),
-    measured: true,
-  } as const;
-  const { pieces, rows: lines } = await parseFiles(session, [plan], 'shared');
+  const open = { rows: anyId, columns: anyId, entries: Infinity };
+  const plan = mtxTriples(
+    { ...probe, shape: { ...shape, ...open, shift: { row: 0, column: 0 } } },
+    true,
+  );
+  const { pieces, rows: lines } = await parseFiles(
+    session,
+    [{ ...plan, measured: true }],
+    'shared',
+  );
   requireRows(lines, probe.path);
   const base = options.like?.base ?? leastOf(pieces, (piece) => piece.lowestItem);
   const shift = {
@@ -188,7 +173,7 @@ async function sizedOf({ session, vocabulary, options }: Loading, probe: Probe):
 async function loadTriples(loading: Loading): Promise<RawCorpus> {
   const { session, probes, vocabulary } = loading;
   const [given, second] = probes;
-  const { path, format } = given;
+  const { path } = given;
   if (second !== undefined) {
     const rule = `a corpus of this format is one file, and --vocabulary names its words`;
     throw new SystemError('ERR_CONFIG', `${path}: ${rule}; got ${second.path} too`);
@@ -204,9 +189,8 @@ async function loadTriples(loading: Loading): Promise<RawCorpus> {
     throw new SystemError('ERR_DATA', `${path}: ${rule}; found ${vocabulary.length}`);
   }
   return {
-    path,
-    format,
     documents,
+    named: false,
     blocks: await placeTriples(session, probe, { documents, columns }),
     base: shift?.column === 1 ? 0 : 1,
     ...counts,
@@ -217,7 +201,7 @@ async function loadTriples(loading: Loading): Promise<RawCorpus> {
 }
 
 async function loadCounts({ session, probes, options, ...loading }: Loading): Promise<RawCorpus> {
-  const [{ path, format }] = probes;
+  const [{ path }] = probes;
   const { names, fields } = shapeOf(probes[0]);
   const found = documentColumns(probes[0], options);
   const { nameField: name, labelField: label } = found;
@@ -236,16 +220,8 @@ async function loadCounts({ session, probes, options, ...loading }: Loading): Pr
   }
   const named = name >= 0;
   const labels = await labelledBlocks(session, parsed, { known: options.like?.classes, named });
-  return {
-    path,
-    format,
-    documents: parsed.rows,
-    base: 0,
-    ...labels,
-    ...counts,
-    named,
-    ...(await wordsOf({ session, probes, options, vocabulary }, words, 0)),
-  };
+  const known = await wordsOf({ session, probes, options, vocabulary }, words, 0);
+  return { base: 0, ...labels, ...counts, ...known };
 }
 
 export async function loadBags(

@@ -1,15 +1,16 @@
-// Blocks of documents between parsing and the corpus. Their words and counts may lie in a file (spill/places.ts):
-// threads bring them into memory for each step.
+// Blocks of documents between parsing and the corpus, and the last steps of every reader of corpora. Words and counts
+// may lie in a file (spill/places.ts): threads bring them into memory for each step.
 import { SystemError } from '../../base/errors.ts';
 import type { Corpus, CorpusBlock } from '../dataset.ts';
 import { limits } from '../../base/limits.ts';
 import { distinctLabels, type Parsed } from '../load/files.ts';
-import type { Step } from '../tasks.ts';
 import type { Session } from '../load/session.ts';
 import { completed, rowsHere } from '../load/shares.ts';
 import { cutDocuments, cutBlocks, type RawRows } from '../rows/cut.ts';
 import { sumOf } from '../lists.ts';
 import { classesIn, renumber } from '../load/classes.ts';
+import { joined } from '../../base/joined.ts';
+import type { Format, Probe } from '../probe/shapes.ts';
 
 /** A block as it was parsed; its places are 0 when it lies on another host. */
 export type RawBlock = RawRows & {
@@ -33,7 +34,7 @@ type Labels = {
 
 export async function labelledBlocks(
   session: Session,
-  { pieces }: Parsed,
+  { pieces, rows }: Parsed,
   { known, named, optional = false }: Labels,
 ) {
   const texts = await distinctLabels(pieces).catch((thrown: unknown) => {
@@ -50,7 +51,7 @@ export async function labelledBlocks(
     return { documents, nonzeros, target, rowStart, index, count, dates, names };
   });
   const { classes = [], warnings = [] } = kept ?? {};
-  return { blocks, classes, warnings, ...(!kept && { isLeftOut: true }) };
+  return { documents: rows, blocks, named, classes, warnings, ...(!kept && { isLeftOut: true }) };
 }
 
 /** The documents of this host, and the number of the first. */
@@ -83,75 +84,120 @@ const firstOf = ({ arena }: Session, { rowStart }: RawRows, array: number) =>
   array + 4 * (arena.i32[rowStart / 4] ?? 0);
 
 /** Counts for each word of the table at address `table` the documents that have it. */
-export async function countDocuments(
-  session: Session,
-  blocks: readonly RawBlock[],
-  table: number,
-): Promise<void> {
-  const steps = blocks.map((block): Step => {
-    return {
-      op: 'word_documents',
-      n: block.nonzeros,
-      table,
-      index: firstOf(session, block, block.index),
-    };
+export async function countDocuments(session: Session, blocks: readonly RawBlock[], table: number) {
+  const step = (block: RawBlock) => ({
+    n: block.nonzeros,
+    index: firstOf(session, block, block.index),
   });
-  await session.steps(steps);
+  await session.steps(blocks.map((block) => ({ op: 'word_documents', table, ...step(block) })));
 }
 
-/** `before`: tokens before unknown words were left out; `empty`: documents without a word. */
-export type Counts = {
-  readonly before: number;
-  readonly tokens: number;
-  readonly nonzeros: number;
-  readonly empty: number;
-};
-
-const tokensOf = (session: Session, blocks: readonly RawRows[]) =>
-  session.steps(
-    blocks.map((block) => {
-      return { op: 'i32_total', n: block.nonzeros, x: firstOf(session, block, block.count) };
-    }),
-  );
+function tokensOf(session: Session, blocks: readonly RawRows[]) {
+  const step = (block: RawRows) => ({ n: block.nonzeros, x: firstOf(session, block, block.count) });
+  return session.steps(blocks.map((block) => ({ op: 'i32_total', ...step(block) })));
+}
 
 /**
- * This host's documents in their final form. A word becomes its number in `map`, an address (0: none), minus `base`;
- * words outside of 0 … `words` − 1 are left out.
+ * Brings this host's documents into their final form: a word becomes its number in the map, minus the shift, and words
+ * beyond the vocabulary are left out. `before`: tokens before that; `empty`: documents without a word.
  */
-export async function finishBlocks(
+async function finishBlocks(
   session: Session,
-  blocks: readonly RawBlock[],
-  {
-    path,
-    ...rules
-  }: {
-    readonly path: string;
-    readonly base: number;
-    readonly words: number;
-    readonly map: number;
-  },
-): Promise<Pick<Corpus, 'blocks' | 'spill'> & { readonly counts: Counts }> {
-  const { spill } = session;
-  const before = sumOf(await tokensOf(session, blocks));
-  if (before > TOKENS_MAX && spill === undefined) {
+  own: readonly RawBlock[],
+  raw: RawCorpus,
+  path: string,
+) {
+  const before = sumOf(await tokensOf(session, own));
+  if (before > TOKENS_MAX && session.spill === undefined) {
     const rule = `a host holds at most ${TOKENS_MAX} tokens; use more hosts or fewer documents`;
     throw new SystemError('ERR_LIMIT', `${path}: ${rule}; found ${before}`);
   }
-  const entries = await session.steps(
-    blocks.map(({ documents: rows, rowStart, index, count }) => {
-      return { op: 'bag_rows', rows, ...rules, rowStart, index, count };
-    }),
-  );
-  const done = blocks.map(({ documents, rowStart, index, count, target }, i) => {
-    return { documents, rowStart, index, count, target, nonzeros: entries[i] ?? 0 };
-  });
+  const places = own.map(({ names: _n, dates: _d, ...block }) => block);
+  const rules = { op: 'bag_rows', base: raw.shift, words: raw.words, map: raw.map } as const;
+  const steps = places.map((block) => ({ ...block, ...rules, rows: block.documents }));
+  const entries = await session.steps(steps);
+  const done = places.map((block, i) => ({ ...block, nonzeros: entries[i] ?? 0 }));
   const tokens = await tokensOf(session, done);
-  const empties = await session.steps(
-    done.map(({ documents: rows, rowStart }) => ({ op: 'bag_empty', rows, rowStart })),
+  const empty = sumOf(await session.steps(steps.map((step) => ({ ...step, op: 'bag_empty' }))));
+  const blocks = done.map((block, i): CorpusBlock => ({ ...block, tokens: tokens[i] ?? 0 }));
+  return { blocks, counts: { before, tokens: sumOf(tokens), nonzeros: sumOf(entries), empty } };
+}
+
+type Counted = 'kind' | 'first' | 'tokens' | 'nonzeros' | 'blocks' | 'names' | 'dates' | 'spill';
+
+export type RawCorpus = Omit<Corpus, Counted> & {
+  /** Blocks of all documents; the blocks of other hosts have no places. */
+  readonly blocks: readonly RawBlock[];
+  /** Number of the first word in the blocks; 0 with a map. */
+  readonly shift: number;
+  /** Address of a map from the words in the blocks to the words of the corpus, −1: unknown; 0 without a map. */
+  readonly map: number;
+  /** True if words were selected by their frequency: omitted words are then no cause for a warning. */
+  readonly chosen: boolean;
+  /** Tokens of unknown words that are not in the blocks. */
+  readonly unknown: number;
+  readonly dated: boolean;
+  readonly named: boolean;
+  readonly warnings: readonly string[];
+  /** For the error about a corpus without words: the options that decide which words are left. */
+  readonly remedies: { readonly noWords: string; readonly noneLeft: string };
+};
+
+export type LoadedCorpus = Corpus & {
+  readonly format: Format;
+  /** Documents without a word, of the whole corpus. */
+  readonly empty: number;
+  /** Warnings about documents or words that were left out or not understood. */
+  readonly warnings: readonly string[];
+};
+
+function datesOf({ arena }: Session, blocks: readonly RawBlock[]): Float64Array {
+  const parts = blocks.map(({ dates, documents }) =>
+    arena.f32.subarray(dates / 4, dates / 4 + documents),
   );
+  return Float64Array.from(joined(parts, Float32Array));
+}
+
+/** The corpus with the documents of this host, and the counts of all hosts. */
+export async function finish(
+  session: Session,
+  { path, format }: Probe,
+  raw: RawCorpus,
+): Promise<LoadedCorpus> {
+  const { map: _m, shift: _s, warnings, unknown, dated, named, chosen, remedies, ...facts } = raw;
+  const { documents } = facts;
+  const { spill } = session;
+  const own = ownDocuments(session, { ...raw, path });
+  const { counts, blocks } = await finishBlocks(session, own.blocks, raw, path);
+  const all = await session.talk.exchange(counts);
+  const total = (name: keyof typeof counts) => sumOf(all, (host) => host[name]);
+  const [had, tokens, empty] = [total('before') + unknown, total('tokens'), total('empty')];
+  if (tokens === 0) {
+    const rule = had === 0 ? 'the corpus has no words' : 'no word of the corpus is left';
+    const remedy = had === 0 ? remedies.noWords : remedies.noneLeft;
+    const found = `${documents} ${documents === 1 ? 'document' : 'documents'}, ${had} tokens`;
+    throw new SystemError('ERR_DATA', `${path}: ${rule}; found ${found}; ${remedy}`);
+  }
+  const beside = [...(named ? ['names'] : []), ...(dated ? ['dates'] : [])].join(' and ');
+  const lost = `${had - tokens} tokens of words that the vocabulary does not have were left out`;
   return {
-    blocks: done.map((block, i): CorpusBlock => ({ ...block, tokens: tokens[i] ?? 0 })),
-    ...(spill && { spill: completed(spill) }),
-    counts: { before, tokens: sumOf(tokens), nonzeros: sumOf(entries), empty: sumOf(empties) },
+    kind: 'corpus',
+    format,
+    ...facts,
+    first: own.first,
+    blocks,
+    tokens,
+    nonzeros: total('nonzeros'),
+    empty,
+    names: own.blocks.flatMap(({ names }) => names),
+    ...(spill ? { spill: completed(spill) } : dated && { dates: datesOf(session, own.blocks) }),
+    warnings: [
+      ...warnings,
+      ...(spill && beside ? [`${beside} of documents that are read into a file are left out`] : []),
+      ...(!chosen && had > tokens ? [lost] : []),
+      ...(empty > 0
+        ? [`${empty} of ${documents} documents have no word; they are kept, empty`]
+        : []),
+    ],
   };
 }

@@ -12,7 +12,7 @@ import { piecesOf } from './pieces.ts';
 import { isLanguage, languageOf, stopWordsIn, type Language } from './stop-words.ts';
 import { vocabularyOf } from './vocabulary.ts';
 import type { TextOptions } from './options.ts';
-import { countUp, filledWith } from '../lists.ts';
+import { countUp, filledWith, sumOf } from '../lists.ts';
 
 /** Default limits of a word: fewest documents that have it, and their largest share. */
 export const MIN_DOCUMENTS = 2;
@@ -67,7 +67,7 @@ export async function openLexicon(
   const keep = new Set(known);
   const paths = probes.map(({ path }) => path);
   const stop = (await stopWordsOf(session, stopWords, paths)).filter((word) => !keep.has(word));
-  const bytes = probes.reduce((sum, probe) => sum + probe.bytes, 0);
+  const bytes = sumOf(probes, (probe) => probe.bytes);
   const given = known.length + stop.length;
   const table = await session.ask({
     kind: 'lexicon',
@@ -117,17 +117,11 @@ async function wordsHere(
   });
 }
 
-async function merged(session: Session, own: readonly Found[]): Promise<Map<string, number>> {
-  const lines = own.map(({ text, documents }) => `${text}\t${documents}`);
-  const all = await session.talk.gather(Buffer.from(lines.join('\n')));
+/** The numbers of documents with each word, on all hosts. */
+async function merged({ talk }: Session, own: readonly Found[]): Promise<Map<string, number>> {
+  const all = await talk.exchange(own.map(({ text, documents }) => [text, documents] as const));
   const documents = new Map<string, number>();
-  for (const bytes of all) {
-    const text = Buffer.from(bytes).toString();
-    for (const line of text === '' ? [] : text.split('\n')) {
-      const [word = '', n] = line.split('\t');
-      countUp(documents, word, Number(n));
-    }
-  }
+  for (const [word, count] of all.flat()) countUp(documents, word, count);
   return documents;
 }
 
@@ -135,7 +129,7 @@ async function merged(session: Session, own: readonly Found[]): Promise<Map<stri
 export async function numberWords(
   session: Session,
   lexicon: Lexicon,
-  counted: TextOptions & {
+  counted: Pick<TextOptions, 'minDocuments' | 'maxShare'> & {
     readonly path: string;
     readonly documents: number;
     readonly blocks: readonly RawBlock[];

@@ -10,8 +10,7 @@ import { SHORTEST } from '../parse/word.ts';
 import { textNames } from '../probe/documents.ts';
 import { anyForm, dateNotes, formsAfter } from './dates.ts';
 import { documentColumns } from './columns.ts';
-import { labelledBlocks, ownDocuments } from './blocks.ts';
-import type { RawCorpus } from './finish.ts';
+import { labelledBlocks, ownDocuments, type RawCorpus } from './blocks.ts';
 import { MAX_SHARE, MIN_DOCUMENTS, numberWords, openLexicon, stopWordsOf } from './lexicon.ts';
 import { findPhrases } from './phrases.ts';
 import { vocabularyOf } from './vocabulary.ts';
@@ -69,70 +68,53 @@ function passedNotes(
   ];
 }
 
-type Reading = {
-  readonly table: number;
-  readonly options: CorpusOptions;
-  readonly phrases?: string | undefined;
-  readonly forms: number;
-  /** The reason why other forms of dates are refused. */
-  readonly dates?: string;
-};
-
-const rulesOf = ({ table, options, phrases }: Omit<Reading, 'forms' | 'dates'>): TextRules => ({
-  kind: 'text',
-  table,
-  cut: cutsWords(options),
-  ...(phrases !== undefined && { phrases }),
-});
-
-function planOf(probe: Probe, { forms, dates, ...reading }: Reading): FilePlan {
-  const common = rulesOf(reading);
-  const { options } = reading;
-  if (probe.format !== 'csv') return { probe, rules: common };
+/** The plan of a file. `forms`: those that dates may have; `dates`: the reason why others are refused. */
+function planOf(
+  probe: Probe,
+  rules: TextRules,
+  options: CorpusOptions,
+  { forms, dates }: ReturnType<typeof formsAfter>,
+): FilePlan {
+  if (probe.format !== 'csv') return { probe, rules };
   const { fields: columns, delimiter } = probe.shape as CsvShape;
   // Dates of two kinds are refused: one of them is wrong, and nobody knows which.
   const areDated = options.dateColumn !== undefined || dates !== undefined;
   const lenient = (areDated ? 0 : passed.dates) | (areLabelled(options) ? 0 : passed.labels);
-  const found = documentColumns(probe, options);
-  const fields = { delimiter, columns, ...found, forms, lenient };
-  return { probe, rules: { ...common, fields }, wording: { dates } };
+  const fields = { delimiter, columns, ...documentColumns(probe, options), forms, lenient };
+  return { probe, rules: { ...rules, fields }, wording: { dates } };
 }
 
 /** Lines, or fields of lines. */
 async function readLines(
   session: Session,
   probes: Probes,
-  reading: Omit<Reading, 'forms' | 'dates'>,
+  rules: TextRules,
+  options: CorpusOptions,
 ) {
-  const { options } = reading;
-  const read = (how: Pick<Reading, 'forms' | 'dates'>) => {
-    const plans = probes.map((probe) => planOf(probe, { ...reading, ...how }));
-    return parseFiles(session, plans, 'shared').then((found) => ({ plans, found }));
-  };
-  const first = await read({ forms: anyForm });
-  const again = formsAfter(first.found.notes);
-  const { plans, found } = again.forms === anyForm ? first : await read(again);
+  const [first] = probes;
+  const plansBy = (how: ReturnType<typeof formsAfter>) =>
+    probes.map((probe) => planOf(probe, rules, options, how));
+  const plans = plansBy({ forms: anyForm });
+  let found = await parseFiles(session, plans, 'shared');
+  const again = formsAfter(found.notes);
+  if (again.forms !== anyForm) found = await parseFiles(session, plansBy(again), 'shared');
   const parsed = await shareOf(session, plans, found);
+  const { notes, dropped: unknown } = parsed;
+  const isTable = first.format === 'csv';
   const has = (field: 'dateField' | 'nameField') =>
-    plans.every(({ rules }) => rules.kind === 'text' && (rules.fields?.[field] ?? -1) >= 0);
-  const [dated, named] = [has('dateField'), has('nameField')];
-  const known = options.like?.classes;
-  const optional = probes[0].format === 'csv' && !areLabelled(options);
-  const { isLeftOut = false, ...labelled } = await labelledBlocks(session, parsed, {
-    known,
-    named,
-    optional,
-  });
-  const { rows: documents, dropped } = parsed;
+    isTable && probes.every((probe) => documentColumns(probe, options)[field] >= 0);
+  const optional = isTable && !areLabelled(options);
+  const labels = { known: options.like?.classes, named: has('nameField'), optional };
+  const { isLeftOut = false, ...labelled } = await labelledBlocks(session, parsed, labels);
   const warnings = [
-    ...(probes[0].format === 'csv' ? textNotes(probes[0], options) : []),
-    ...probes.flatMap(({ notes = [] }) => notes),
-    ...dateNotes(parsed.notes),
-    ...passedNotes(probes[0], options, { notes: parsed.notes, isLeftOut }),
+    ...(isTable ? textNotes(first, options) : []),
+    ...probes.flatMap((probe) => probe.notes ?? []),
+    ...dateNotes(notes),
+    ...passedNotes(first, options, { notes, isLeftOut }),
     ...labelled.warnings,
   ];
-  const cut = (parsed.notes & CUT) !== 0;
-  return { documents, dropped, dated, named, cut, ...labelled, warnings };
+  const cut = (notes & CUT) !== 0 && { cut: true as const };
+  return { ...labelled, unknown, dated: has('dateField'), ...cut, warnings };
 }
 
 function remediesOf(options: CorpusOptions, documents: number, known: boolean) {
@@ -147,24 +129,17 @@ function remediesOf(options: CorpusOptions, documents: number, known: boolean) {
   };
 }
 
-/** Pairs of words that count as one word: from the known vocabulary, or found in these texts; undefined: no phrases. */
+/** Pairs of words that count as one word: from the known vocabulary, or found in these texts. */
 async function phrasesOf(
   session: Session,
-  paths: readonly string[],
-  {
-    like,
-    known,
-    phrases = like?.phrases === true,
-    stopWords,
-  }: CorpusOptions & { readonly known: readonly string[] },
-): Promise<string | undefined> {
-  if (!phrases) return undefined;
-  if (known.length > 0) {
-    const pairs = known.filter((word) => /^[^-]+-[^-]+$/.test(word));
-    return pairs.map((word) => word.replace('-', ' ')).join('\n');
-  }
-  const found = await findPhrases(session, paths, await stopWordsOf(session, stopWords, paths));
-  return found.join('\n');
+  probes: Probes,
+  known: readonly string[],
+  stopWords?: string,
+) {
+  const pairs = known.filter((word) => /^[^-]+-[^-]+$/.test(word));
+  if (known.length > 0) return pairs.map((word) => word.replace('-', ' '));
+  const paths = probes.map(({ path }) => path);
+  return findPhrases(session, paths, await stopWordsOf(session, stopWords, paths));
 }
 
 export async function loadTexts(
@@ -172,33 +147,33 @@ export async function loadTexts(
   probes: Probes,
   options: CorpusOptions,
 ): Promise<RawCorpus> {
+  const { like, stopWords, phrases: isPhrased = like?.phrases === true } = options;
   const known = await knownWords(session, options);
   const lexicon = await openLexicon(session, probes, { ...options, known });
-  const { table } = lexicon;
-  const paths = probes.map(({ path }) => path);
-  const phrases = await phrasesOf(session, paths, { ...options, known });
-  const read = await readLines(session, probes, { table, options, phrases });
-  const [{ path, format }] = probes;
-  const { documents, blocks, classes, dated, named } = read;
-  const own = ownDocuments(session, { documents, path, blocks });
-  const counted = { ...options, path, documents, ...own };
-  const { documentsWith: _, ...numbered } = await numberWords(session, lexicon, counted);
+  const phrases = isPhrased && {
+    phrases: (await phrasesOf(session, probes, known, stopWords)).join('\n'),
+  };
+  const rules: TextRules = {
+    kind: 'text',
+    table: lexicon.table,
+    cut: cutsWords(options),
+    ...phrases,
+  };
+  const read = await readLines(session, probes, rules, options);
+  const all = { ...options, ...read, path: probes[0].path };
+  const { vocabulary, shift, map } = await numberWords(session, lexicon, {
+    ...all,
+    ...ownDocuments(session, all),
+  });
   return {
-    path,
-    format,
-    documents,
-    blocks,
-    classes,
-    dated,
-    named,
+    ...read,
     base: 0,
-    ...(read.cut && { cut: true }),
-    ...(phrases !== undefined && { phrases: true }),
-    ...numbered,
-    words: numbered.vocabulary.length,
-    unknown: read.dropped,
+    ...(isPhrased && { phrases: true }),
+    vocabulary,
+    shift,
+    map,
+    words: vocabulary.length,
     chosen: known.length === 0,
-    remedies: remediesOf(options, documents, known.length > 0),
-    warnings: read.warnings,
+    remedies: remediesOf(options, read.documents, known.length > 0),
   };
 }

@@ -28,18 +28,9 @@ async function readWords(path: string, place: string): Promise<readonly string[]
 }
 
 /** The file's words, the same on all hosts: rank 0 reads them. */
-export async function vocabularyOf(
-  session: Session,
-  path: string | undefined,
-): Promise<readonly string[]> {
+export async function vocabularyOf(session: Session, path?: string): Promise<readonly string[]> {
   if (path === undefined) return [];
-  const read = async () => readWords(path, await session.files.fetched(path));
-  const own = session.world.rank === 0 ? await read() : [];
-  if (session.world.size === 1) return own;
-  const [bytes] = await session.talk.gather(Buffer.from(own.join('\n')));
-  return Buffer.from(bytes ?? [])
-    .toString()
-    .split('\n');
+  return session.byFirst(async () => readWords(path, await session.files.fetched(path)));
 }
 
 /** Address of a map from the files' word numbers to the words of `known`, for files with another vocabulary. */
