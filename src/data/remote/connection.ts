@@ -11,7 +11,6 @@ import { limits } from '../../base/limits.ts';
 import { accountOf } from './credentials.ts';
 import { createPatience, type Patience, type Times } from './patience.ts';
 import { targetOf, type Target } from './target.ts';
-import { aborted } from '../parse/stream.ts';
 
 export type Reply = {
   readonly status: number;
@@ -71,7 +70,7 @@ async function reasonIn(body: IncomingMessage): Promise<string> {
 
 /** @throws ERR_ABORTED, or what the request met with, if it is final */
 function passedOver(thrown: unknown, signal: AbortSignal): Error {
-  if (signal.aborted) throw aborted();
+  if (signal.aborted) throw new SystemError('ERR_ABORTED', 'loading was aborted by its signal');
   const error = thrown instanceof Error ? thrown : new Error(String(thrown));
   if (error instanceof SystemError) throw error;
   return error;

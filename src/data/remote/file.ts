@@ -12,7 +12,8 @@ import type { ScratchFile } from '../open/scratch.ts';
 import { temporaryFailure } from '../written/failure.ts';
 import type { Connection, Reply } from './connection.ts';
 import type { Patience } from './patience.ts';
-import { assertBounded, damageOf } from '../open/refused.ts';
+import { damageOf } from '../open/refused.ts';
+import { assertBounded } from '../open/packed/bound.ts';
 
 export type RemoteFile = ScratchFile & {
   readonly bytes: number;

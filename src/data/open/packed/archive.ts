@@ -1,12 +1,13 @@
 // A zip file: a workbook, arrays, or one file, which is taken out. With several files, the user has to choose.
 import { SystemError } from '../../../base/errors.ts';
 import { withOutput } from '../output.ts';
-import { refuse, assertBounded } from '../refused.ts';
+import { refuse } from '../refused.ts';
 import { spreadsheet } from '../signatures.ts';
 import { readEntry, readZip, type Entry, type Zip } from './zip.ts';
 import { someOf, sumOf } from '../../lists.ts';
 import type { Bytes } from '../../bytes.ts';
 import type { Opened, OpenTask } from '../../tasks.ts';
+import { assertBounded } from './bound.ts';
 
 /** Documents that are archives, by an entry that all of them have. */
 const documents: readonly (readonly [entry: string, what: string, next: string])[] = [

@@ -3,9 +3,9 @@ import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { readPieces } from '../../parse/stream.ts';
 import { withOutput, type Output } from '../output.ts';
-import { assertBounded } from '../refused.ts';
 import { PIECE_BYTES, piecesIn, type Bytes } from '../../bytes.ts';
 import type { Opened, OpenTask } from '../../tasks.ts';
+import { assertBounded } from './bound.ts';
 
 type Unpacker = (
   pieces: AsyncIterable<Uint8Array>,
