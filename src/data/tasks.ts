@@ -11,14 +11,14 @@
 //   steps    kernels to call       ------>    done
 import type { Range } from '../base/ranges.ts';
 import type { Rules } from './parse/rules.ts';
-import type { FileForm, Probe } from './probe/shapes.ts';
+import type { FileForm, Probe, MtxShape } from './probe/shapes.ts';
 import type { ErrorCode } from '../base/errors.ts';
 import type { ImageShape, RatingNames, SampleBlock } from './dataset.ts';
 import type { Violation } from './parse/codes.ts';
 import type { SpillFile } from './spill/places.ts';
 import type { ByteSource } from './bytes.ts';
 import type { Packing } from '../base/packings.ts';
-import type { NamedArguments } from '../memory/signatures.ts';
+import type { NamedArguments, KernelName } from '../memory/signatures.ts';
 import type { Paired, Pairs } from './pairs.ts';
 import { readerArguments } from '../memory/reader-arguments.ts';
 
@@ -155,47 +155,35 @@ export type Opened = {
   readonly notes: readonly Note[];
 };
 
+/** Some arguments of the kernel that fills a sink. */
+type Arguments<K extends KernelName, Name extends keyof NamedArguments<K>> = Pick<
+  NamedArguments<K>,
+  Name
+>;
+
 /** Destination of parsed values. */
 export type Sink =
   | { readonly kind: 'blocks' }
   /** Only counted: lines, rows, whether all fit u8. */
   | { readonly kind: 'none' }
   /** Entries per row, rows × i32. */
-  | {
-      readonly kind: 'count';
-      readonly counts: number;
-      readonly rows: number;
-      readonly columns: number;
-    }
+  | ({ readonly kind: 'count' } & Arguments<'csr_count_entries', 'counts' | 'rows' | 'columns'>)
   /** Entries into rows that were counted. */
-  | {
-      readonly kind: 'scatter';
-      readonly cursor: number;
-      readonly rows: number;
-      readonly columns: number;
-      readonly total: number;
-      readonly index: number;
-      readonly value: number;
-    }
+  | ({ readonly kind: 'scatter' } & Omit<
+      NamedArguments<'csr_scatter'>,
+      'n' | 'base' | 'row' | 'column' | 'x'
+    >)
   /** Entries in the order of their rows into the task's file; `first` is the number of the first entry. */
-  | {
-      readonly kind: 'entries';
-      readonly first: number;
-      readonly index: number;
-      readonly value: number;
-    }
-  /** Values column by column into a row-major matrix; `first` is the number of the first value. */
-  | {
-      readonly kind: 'columns';
-      readonly first: number;
-      readonly rows: number;
-      readonly columns: number;
-      readonly stride: number;
-      readonly bytes: boolean;
-      readonly x: number;
-      /** The values are one half of a symmetric matrix. */
-      readonly mirror?: 1 | -1;
-    };
+  | ({ readonly kind: 'entries'; readonly first: number } & Arguments<
+      'csr_scatter',
+      'index' | 'value'
+    >)
+  /**
+   * Values column by column into a row-major matrix; `first` is the number of the first value. `mirror`: the values
+   * are one half of a symmetric matrix.
+   */
+  | ({ readonly kind: 'columns' } & Pick<MtxShape, 'mirror'> &
+      Omit<NamedArguments<'f32_columns_to_rows'>, 'n' | 'from'>);
 
 export type ParseTask = {
   readonly kind: 'parse';

@@ -93,7 +93,7 @@ async function readArray(
   const stride = (Math.ceil((keep * width) / 16) * 16) / width;
   const x = allocateCleared(arena, rows * stride * width);
   const before = entriesBefore(session, probe, results[0]);
-  const form = { stride, bytes, x, ...(mirror !== undefined && { mirror }) };
+  const form = { stride, bytes: Number(bytes), x, ...(mirror !== undefined && { mirror }) };
   const sink = (chunk: number): Sink => {
     return { kind: 'columns', first: before(chunk), rows, columns: keep, ...form };
   };

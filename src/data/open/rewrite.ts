@@ -16,8 +16,7 @@ async function takeText(
   take: (text: string) => void,
 ) {
   const { path, place, control } = task;
-  const source = { path: place, control };
-  const { name, decoder, notes } = await encodingOf(task, source);
+  const { name, decoder, notes } = await encodingOf(task);
   const plainer = createPlainer(path, delimiter);
   let lines = 0;
   /** Decodes strictly: text is never merged into replacement characters. */
@@ -32,7 +31,7 @@ async function takeText(
     for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) lines += 1;
     take(text);
   };
-  for await (const piece of readPieces(source)) decode(piece);
+  for await (const piece of readPieces({ path: place, control })) decode(piece);
   decode();
   take(plainer.end());
   return { was: name, notes };

@@ -107,7 +107,6 @@ function placeEntries({ thread, task, done }: Lines, output: Output, n: number):
       ...sink,
       n,
       first: sink.first + done.rows,
-      bytes: Number(sink.bytes),
       from: value,
     };
     if (sign === undefined) call(thread, 'f32_columns_to_rows', all);

@@ -6,12 +6,11 @@
 //             output of the kernel, then copied to the arena at its exact size
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
-import { openArena, type Arena } from '../../memory/arena.ts';
+import { openArena } from '../../memory/arena.ts';
 import { instantiate, type MeterKernels } from '../../memory/kernels.ts';
 import { scratchAt, type Layout } from '../../memory/layout.ts';
 import { callsBy } from '../../memory/named.ts';
 import { readerArguments } from '../../memory/reader-arguments.ts';
-import type { Kernels } from '../../memory/signatures.ts';
 
 export type LoaderData = {
   readonly memory: WebAssembly.Memory;
@@ -39,23 +38,6 @@ assert(limits.classesMax <= 4096, 'the label table has a place for every class')
 assert(limits.lineBytesMax >= limits.chunkBytes, 'a line inside a chunk is never too long');
 assert(LABELS_AT + LABEL_ENTRIES + 4096 * LABEL_ENTRY_BYTES < TEXT_AT, 'the label table fits');
 
-export type LoaderThread = {
-  /** Number among the pool's threads, from 0. */
-  readonly number: number;
-  readonly arena: Arena;
-  readonly kernels: Kernels;
-  readonly u32: Uint32Array;
-  /** The scratch as bytes; addresses minus `scratch`. */
-  readonly bytes: Buffer;
-  readonly scratch: number;
-  readonly state: number;
-  readonly labels: number;
-  readonly text: number;
-  /** First byte that text may not use; output begins here. */
-  readonly textEnd: number;
-  readonly end: number;
-};
-
 /** Claims a scratch slot and instantiates the kernels: once per thread of a pool. */
 export function openLoader(data: LoaderData, meter?: Meter): LoaderThread {
   const slot = Atomics.add(new Int32Array(data.claimed), 0, 1);
@@ -64,23 +46,27 @@ export function openLoader(data: LoaderData, meter?: Meter): LoaderThread {
   return loaderOn(ground, slot);
 }
 
-/** Loader `number`, in scratch that no other thread uses while a pool is open. */
-export function loaderOn({ memory, module, layout, meter }: Ground, number: number): LoaderThread {
+/** Loader `number` among the pool's threads, from 0, in scratch that no other thread uses while a pool is open. */
+export function loaderOn({ memory, module, layout, meter }: Ground, number: number) {
   const scratch = scratchAt(layout, number);
   return {
     number,
     arena: openArena(memory, layout),
     kernels: instantiate(module, memory, meter?.kernels),
     u32: new Uint32Array(memory.buffer),
+    /** The scratch as bytes; addresses minus `scratch`. */
     bytes: Buffer.from(memory.buffer, scratch, limits.scratchBytes),
     scratch,
     state: scratch,
     labels: scratch + LABELS_AT,
     text: scratch + TEXT_AT,
+    /** First byte that text may not use; output begins here. */
     textEnd: scratch + TEXT_AT + WINDOW_BYTES,
     end: scratch + limits.scratchBytes,
-  };
+  } as const;
 }
+
+export type LoaderThread = ReturnType<typeof loaderOn>;
 
 /** Copies scratch bytes to a place of their own in the arena. */
 export function keep(thread: LoaderThread, from: number, bytes: number): number {

@@ -10,6 +10,7 @@
 //   1;17
 import { kindOf, splitCells } from './cells.ts';
 import type { HeadLine } from './head.ts';
+import type { Dialect } from './dialect.ts';
 
 const TOTAL =
   /^((grand|sub|overall|column|running)[ -]?)?(totals?|sums?|averages?|avg|means?|(gesamt|zwischen|end)?summe|gesamt(ergebnis)?|insgesamt|durchschnitt|mittelwert|somme|moyenne|totaux|totale?|suma|promedio|(eind)?totaal|gemiddelde|totalsumma|hovedtotal|общий итог|итого?|всего|celkem|celkový součet|razem|genel toplam|总计|總計|合计|合計|총합계|합계)( (g[eé]n[eé]ral|geral|complessivo|końcowa))? *:?$/i;
@@ -101,21 +102,11 @@ export function aboveTotals(lines: readonly Row['cells'][]): readonly Row['cells
 const isAlone = ({ cells: [first = '', ...others] }: Row) =>
   kindOf(first) === 'text' && !first.includes('"') && !others.some(isFilled);
 
-/** Finds where a table ends, by the first and last lines of its file; undefined if the table ends with the file. */
+/** Finds where a table ends, by the first and last lines of its file; undefined if the table ends with the file. `everyLine`: the lines below the table are rows, too. */
 export function findBelow(
   lines: readonly HeadLine[],
-  {
-    delimiter,
-    names,
-    columns,
-    everyLine,
-  }: {
-    readonly delimiter: string;
-    readonly names: readonly string[];
-    readonly columns: number;
-    /** The lines below the table are rows, too. */
-    readonly everyLine: boolean;
-  },
+  { delimiter, names, columns }: Dialect,
+  everyLine: boolean,
 ): Below | undefined {
   const all = lines.map((line) => rowOf(line, delimiter));
   const other = findOther(all, names);

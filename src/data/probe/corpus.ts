@@ -4,15 +4,14 @@
 //   lda-c   `M word:count …` with M pairs
 //   libsvm  `label word:count …`, or `word:count …` without a label
 //   csv     a column has the texts, or the columns are words and have their counts
-import { limits } from '../../base/limits.ts';
 import type { BagShape, MtxShape } from './shapes.ts';
 import type { ProbeTask } from '../tasks.ts';
-import { quoted } from '../parse/codes.ts';
+import { quoted, errorAt } from '../parse/codes.ts';
 import { isNumber } from './cells.ts';
 import { documentsEvidence } from './documents.ts';
-import { dataError, headLines, type Detected, type Head, type HeadLine } from './head.ts';
+import { headLines, behind, type Detected, type Head, type HeadLine } from './head.ts';
 import { wordLines, wordsOf } from './libsvm.ts';
-import { requireRoom } from './mtx.ts';
+import { brokenRange, sized } from './mtx.ts';
 
 const LOOKED_AT = 50;
 const SIZES = ['documents D', 'words W', 'entries NNZ'];
@@ -75,17 +74,16 @@ export function bagShape(head: Head, format: 'libsvm' | 'lda-c') {
 
 const coordinate = { kind: 'mtx', layout: 'coordinate', pattern: false } as const;
 
-/** Shape of a file without D, W and NNZ, which are found when its entries are read. */
-function unsized(first: HeadLine | undefined, from: HeadLine | undefined) {
+/** Shape of a file without D, W and NNZ, which are found when its entries are read. `above`: the line above `first`. */
+function unsized(head: Head, first: HeadLine, above: HeadLine | undefined) {
+  const [, rows = 0, columns = 0, entries = 0] = (ENTRY.exec(first.text) ?? []).map(Number);
   const sizes = { rows: 0, columns: 0, entries: 0, sizeLine: 1, sizeText: '' };
-  const numbers =
-    ENTRY.exec(first?.text ?? '')
-      ?.slice(1)
-      .map(Number) ?? [];
-  const [rows = 0, columns = 0, entries = 0] = numbers;
-  const next = { dataAt: first?.next ?? 0, dataLine: (first?.number ?? 0) + 1 };
-  const shape: MtxShape = { ...coordinate, ...sizes, unsized: { rows, columns, entries, ...next } };
-  return { dataAt: from?.next ?? 0, dataLine: (from?.number ?? 0) + 1, shape };
+  const shape: MtxShape = {
+    ...coordinate,
+    ...sizes,
+    unsized: { rows, columns, entries, ...behind(head, first) },
+  };
+  return { ...behind(head, above), shape };
 }
 
 /** The three size lines of a UCI bag of words; null when the head is too short to hold them. */
@@ -93,32 +91,24 @@ export function bowShape(head: Head) {
   const lines = headLines(head, 4);
   if (lines.length < 4 && !head.whole) return null;
   // Lines after the first entry are checked, with their places, when the file is read.
-  const entries = entriesOf(lines.slice(0, 1)) ?? entriesOf(lines.slice(0, 2));
-  if (entries !== undefined) {
-    const [first] = entries;
-    const named = first === lines[0] ? undefined : lines[0];
-    const start = { number: 0, at: head.mark, next: head.mark, text: '' };
-    return unsized(first, named ?? start);
-  }
+  const [entry] = entriesOf(lines.slice(0, 1)) ?? entriesOf(lines.slice(0, 2)) ?? [];
+  if (entry !== undefined) return unsized(head, entry, entry === lines[0] ? undefined : lines[0]);
   if (hasSizes(lines) && lines.slice(0, 3).some(({ text }) => Number(text) === 0) && lines[3]) {
-    return unsized(lines[3], lines[2]);
+    return unsized(head, lines[3], lines[2]);
   }
-  const sizes = SIZES.map((name, i) => {
-    const line = lines[i];
-    const found = line?.text.trim() ?? '';
-    const value = /^\d+$/.test(found) ? Number(found) : NaN;
-    const most = i === 2 ? 2 ** 31 - 2 : limits.columnsMax;
-    const least = i === 2 ? 0 : 1;
-    if (value >= least && value <= most) return value;
-    const rule = `a UCI bag of words begins with D, W and NNZ, a line each; ${name}`;
-    const what = line === undefined ? 'the end of the file' : quoted(found);
-    const place = line ?? { number: lines.length + 1, at: 0, next: 0, text: '' };
-    throw dataError(head, place, 1, `${rule} is an integer from ${least} to ${most}`, what);
+  const [rows = 0, columns = 0, entries = 0] = SIZES.map((name, i) => {
+    const found = lines[i]?.text.trim();
+    const range = brokenRange(found ?? '', i === 2);
+    if (range === undefined) return Number(found);
+    const rule = `a UCI bag of words begins with D, W and NNZ, a line each; ${name} is ${range}`;
+    const line = lines[i]?.number ?? lines.length + 1;
+    throw errorAt(
+      head.path,
+      line,
+      1,
+      rule,
+      found === undefined ? 'the end of the file' : quoted(found),
+    );
   });
-  const [rows = 0, columns = 0, promised = 0] = sizes;
-  const last = lines[2] ?? { number: 3, at: 0, next: 0, text: '' };
-  const facts = { sizeLine: last.number, sizeText: last.text.trim() };
-  const shape: MtxShape = { ...coordinate, rows, columns, entries: promised, ...facts };
-  requireRoom(head, last, shape);
-  return { dataAt: last.next, dataLine: facts.sizeLine + 1, shape };
+  return sized(head, lines[2]!, { ...coordinate, rows, columns, entries });
 }

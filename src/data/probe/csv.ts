@@ -4,7 +4,15 @@ import type { ProbeTask } from '../tasks.ts';
 import { columnsOf, isNumber } from './cells.ts';
 import { readDialect, type Dialect } from './dialect.ts';
 import { findBelow } from './below.ts';
-import { dataError, firstAndLast, headLines, tableLines, type Head } from './head.ts';
+import {
+  dataError,
+  firstAndLast,
+  headLines,
+  tableLines,
+  beginOf,
+  withoutLines,
+  type Head,
+} from './head.ts';
 import { someOf, where } from '../lists.ts';
 import { layerOf } from './layout.ts';
 
@@ -73,10 +81,7 @@ function firstFacts({ rows, columns, delimiter }: Dialect) {
 /** Null when the head is too short to hold the first line. */
 export function csvShape(head: Head, task: ProbeTask) {
   const [line] = headLines(head, 1);
-  if (line === undefined) {
-    if (!head.whole) return null;
-    throw dataError(head, undefined, 1, 'the file has no rows', 'the end of the file');
-  }
+  if (line === undefined) return withoutLines(head);
   const lines = tableLines(head);
   const dialect = readDialect(lines, task);
   const { columns, first, comment } = dialect;
@@ -85,13 +90,12 @@ export function csvShape(head: Head, task: ProbeTask) {
     throw dataError(head, line, 1, rule, `${columns} fields`);
   }
   if (first === undefined && !head.whole) return null;
-  const last = lines.at(-1) ?? line;
   // Samples need distinct names of columns; names of words in a corpus may repeat.
   const names = task.purpose === 'samples' ? distinctNames(dialect.names) : dialect.names;
   const alike = equalNames(dialect.names, names);
-  const begin = first?.at ?? last.next;
+  const begin = beginOf(head, lines, first);
   const everyLine = task.everyLine === true;
-  const below = findBelow(firstAndLast(head, begin), { ...dialect, everyLine });
+  const below = findBelow(firstAndLast(head, begin.dataAt), dialect, everyLine);
   const found = below?.doubts ?? [];
   const isTold = task.purpose === 'corpus' && !everyLine && found.length > 0;
   const shape: CsvShape = {
@@ -113,11 +117,9 @@ export function csvShape(head: Head, task: ProbeTask) {
   // Rows that a program passes are one sample each.
   const layer =
     task.purpose === 'samples' && task.text === undefined ? layerOf(dialect, task) : undefined;
-  const dataLine = first?.number ?? last.number + 1;
   const endsAt = everyLine ? undefined : below?.endsAt;
   return {
-    dataAt: begin,
-    dataLine,
+    ...begin,
     shape,
     ...(endsAt !== undefined && { endsAt }),
     ...(isTold && { notes: found }),

@@ -36,11 +36,27 @@ export type HeadLine = {
 
 export const dataError = (
   head: Head,
-  line: HeadLine | undefined,
+  line: Pick<HeadLine, 'number'> | undefined,
   column: number,
   rule: string,
   found: string,
 ) => errorAt(head.path, line?.number ?? 1, column, rule, found);
+
+/** The data of a file begins behind this line; without one at its start. */
+export const behind = (head: Head, line?: HeadLine) => ({
+  dataAt: line?.next ?? head.mark,
+  dataLine: (line?.number ?? 0) + 1,
+});
+
+/** The data of a table begins with its first row, or behind all lines if these have none. */
+export const beginOf = (head: Head, lines: readonly HeadLine[], first: HeadLine | undefined) =>
+  first === undefined ? behind(head, lines.at(-1)) : { dataAt: first.at, dataLine: first.number };
+
+/** For a head without a line: null, so that a longer one is tried. @throws ERR_DATA if it is the whole file */
+export function withoutLines(head: Head): null {
+  if (head.whole) throw errorAt(head.path, 1, 1, 'the file has no rows', 'the end of the file');
+  return null;
+}
 
 /** At most `most` whole lines of the head that are not blank. */
 export function headLines(head: Head, most: number, skip: RegExp = /^\s*$/): HeadLine[] {
@@ -68,11 +84,11 @@ export function firstAndLast(head: Head, dataAt: number): HeadLine[] {
   const first = headLines(head, whole ? Infinity : FIRST_LINES, ANY);
   const rows = first.filter(({ at }) => at >= dataAt);
   if (tail === undefined) return whole ? rows : [];
-  const behind = first.at(-1)?.next ?? dataAt;
+  const from = first.at(-1)?.next ?? dataAt;
   const text = { ...head, text: tail.text, mark: tail.at, whole: true };
   // The first line of the tail may be cut.
   const last = headLines(text, Infinity, ANY).slice(1);
-  return [...rows, ...last.filter(({ at }) => at >= behind)];
+  return [...rows, ...last.filter(({ at }) => at >= from)];
 }
 
 /** Number of a table's lines that are examined, fewer if they are long. */

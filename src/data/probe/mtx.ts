@@ -6,7 +6,7 @@
 import { limits } from '../../base/limits.ts';
 import type { MtxShape } from './shapes.ts';
 import { quoted } from '../parse/codes.ts';
-import { dataError, headLines, type Head, type HeadLine } from './head.ts';
+import { dataError, headLines, behind, type Head, type HeadLine } from './head.ts';
 
 /** Bytes of the shortest entry: `1 1` or `1`, and a line feed. */
 const COORDINATE_BYTES = 4;
@@ -58,62 +58,57 @@ function readBanner(head: Head, line: HeadLine) {
 /** Number of values in an array file of a symmetric matrix: one half, which has no diagonal if it is skew-symmetric. */
 const halfOf = (size: number, mirror: 1 | -1) => (size * (size + mirror)) / 2;
 
-/** Refuses a file that is too small for its size line, before memory is allocated for it. */
-export function requireRoom(
-  head: Head,
-  size: HeadLine,
-  { layout, rows, columns, entries }: Pick<MtxShape, 'layout' | 'rows' | 'columns' | 'entries'>,
-): void {
-  const refuse = (rule: string) => dataError(head, size, 1, rule, quoted(size.text.trim()));
+/** The range of a size in words, if a text is not in it. `areEntries`: the size counts entries, not rows or columns. */
+export function brokenRange(text: string, areEntries: boolean): string | undefined {
+  const [least, most] = areEntries ? [0, 2 ** 31 - 2] : [1, limits.columnsMax];
+  const isIn = /^\d+$/.test(text) && Number(text) >= least && Number(text) <= most;
+  return isIn ? undefined : `an integer from ${least} to ${most}`;
+}
+
+/** The shape behind a size line. Refuses a file that is too small for it, before memory is allocated for it. */
+export function sized(head: Head, size: HeadLine, facts: Omit<MtxShape, 'sizeLine' | 'sizeText'>) {
+  const { layout, rows, columns, entries } = facts;
+  const shape: MtxShape = { ...facts, sizeLine: size.number, sizeText: size.text.trim() };
+  const refuse = (rule: string) => dataError(head, size, 1, rule, quoted(shape.sizeText));
   const least = layout === 'array' ? VALUE_BYTES : COORDINATE_BYTES;
   // The last line may lack its line feed.
   const most = Math.floor((head.bytes - size.next + 1) / least);
   if (entries > most + MISSING_MAX) {
     throw refuse(`the size line promises ${entries} entries, the file has room for ${most}`);
   }
-  if (layout === 'array') return;
   const longer = head.purpose === 'ratings' ? Math.max(rows, columns) : rows;
-  if (longer <= limits.emptyRowsMax + EMPTY_SHARE * entries) return;
-  const rule = `the size line promises ${longer} ${longer === rows ? 'rows' : 'columns'}`;
-  throw refuse(`${rule}, at most ${entries} of them have an entry; number them without gaps`);
+  if (layout !== 'array' && longer > limits.emptyRowsMax + EMPTY_SHARE * entries) {
+    const rule = `the size line promises ${longer} ${longer === rows ? 'rows' : 'columns'}`;
+    throw refuse(`${rule}, at most ${entries} of them have an entry; number them without gaps`);
+  }
+  return { ...behind(head, size), shape };
 }
 
 /** Null when the head is too short to hold the size line. */
 export function mtxShape(head: Head) {
   const [line] = headLines(head, 1);
   const [size] = headLines(head, 1, /^\s*(%.*)?$/);
-  if (line !== undefined) readBanner(head, line);
-  if (line === undefined || size === undefined) {
+  const banner = line && readBanner(head, line);
+  if (banner === undefined || size === undefined) {
     if (!head.whole) return null;
     throw dataError(head, line, 1, 'the size line is missing', 'the end of the file');
   }
-  const { layout, pattern, mirror } = readBanner(head, line);
+  const { layout, mirror } = banner;
   const words = size.text.trim().split(/\s+/);
   const wanted = layout === 'array' ? ['rows', 'columns'] : ['rows', 'columns', 'entries'];
-  wanted.forEach((name, n) => {
-    const limit = name === 'entries' ? 2 ** 31 - 2 : limits.columnsMax;
-    const least = name === 'entries' ? 0 : 1;
-    const word = words[n] ?? '';
-    if (/^\d+$/.test(word) && Number(word) >= least && Number(word) <= limit) return;
-    const range = `${name} must be an integer from ${least} to ${limit}`;
-    const rule = `the size line is \`${wanted.join(' ')}\`; ${range}`;
-    throw dataError(head, size, wordColumn(size.text, n), rule, quoted(word));
-  });
-  if (words.length > wanted.length) {
-    const column = wordColumn(size.text, wanted.length);
-    const rule = `the size line is \`${wanted.join(' ')}\``;
-    throw dataError(head, size, column, rule, quoted(size.text));
+  const form = `the size line is \`${wanted.join(' ')}\``;
+  const refuse = (n: number, rule: string, found = '') =>
+    dataError(head, size, wordColumn(size.text, n), rule, quoted(found));
+  for (const [n, name] of wanted.entries()) {
+    const range = brokenRange(words[n] ?? '', name === 'entries');
+    if (range !== undefined) throw refuse(n, `${form}; ${name} must be ${range}`, words[n]);
   }
+  if (words.length > wanted.length) throw refuse(wanted.length, form, size.text);
   const [rows = 0, columns = 0, promised = rows * columns] = words.map(Number);
   if (mirror !== undefined && rows !== columns) {
     const rule = 'a symmetric matrix has as many rows as columns';
     throw dataError(head, size, 1, rule, quoted(size.text.trim()));
   }
-  const half = layout === 'array' && mirror !== undefined;
-  const entries = half ? halfOf(rows, mirror) : promised;
-  const facts = { sizeLine: size.number, sizeText: size.text.trim() };
-  const form = { layout, pattern, ...(mirror !== undefined && { mirror }) };
-  const shape: MtxShape = { kind: 'mtx', ...form, rows, columns, entries, ...facts };
-  requireRoom(head, size, shape);
-  return { dataAt: size.next, dataLine: size.number + 1, shape };
+  const entries = layout === 'array' && mirror !== undefined ? halfOf(rows, mirror) : promised;
+  return sized(head, size, { kind: 'mtx', ...banner, rows, columns, entries });
 }

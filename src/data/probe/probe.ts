@@ -1,6 +1,5 @@
 // Examines the beginning of a file: compression, format, and start of the data. The content decides, not the name.
 import { statSync } from 'node:fs';
-import { unreachable } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { ProbeTask, ResultOf, Wrapped } from '../tasks.ts';
@@ -67,21 +66,15 @@ function detect(head: Head, task: ProbeTask): Found | undefined {
   return head.whole || hasTable(head) ? tableEvidence(head, task) : undefined;
 }
 
-function idxProbe(head: Head) {
+function idxShape(head: Head) {
   const { text } = head;
   const refuse = (column: number, rule: string, found: string) =>
     dataError(head, undefined, column, rule, found);
   if (!looksIdx(head))
     throw refuse(1, 'an idx file begins with 00 00 08', quoted(text.toString('latin1', 0, 4)));
-  const type = text[2] ?? 0;
-  if (type !== 8 && type !== 13) {
-    throw refuse(
-      3,
-      'only idx files of unsigned bytes (type 08) and floats (0D) are read',
-      `type 0x${type.toString(16)}`,
-    );
-  }
-  const count = text[3] ?? 0;
+  const [, , type = 0, count = 0] = text;
+  const rule = 'only idx files of unsigned bytes (type 08) and floats (0D) are read';
+  if (type !== 8 && type !== 13) throw refuse(3, rule, `type 0x${type.toString(16)}`);
   if (text.length < 4 + 4 * count)
     throw refuse(text.length + 1, `${count} sizes expected`, 'the end of the file');
   const dimensions = Array.from({ length: count }, (_, i) => text.readUInt32BE(4 + 4 * i));
@@ -89,30 +82,23 @@ function idxProbe(head: Head) {
   return { dataAt: 4 + 4 * count, dataLine: 1, shape };
 }
 
-function shapeOf(head: Head, format: Format, task: ProbeTask) {
-  switch (format) {
-    case 'idx':
-      return idxProbe(head);
-    case 'mtx':
-      return mtxShape(head);
-    case 'csv':
-      return task.purpose === 'corpus' ? documentsShape(head, task) : csvShape(head, task);
-    case 'ratings':
-      return ratingsShape(head, task);
-    case 'bow':
-      return bowShape(head);
-    case 'lda-c':
-      return bagShape(head, format);
-    case 'libsvm':
-      return task.purpose === 'corpus' ? bagShape(head, format) : libsvmShape(head);
-    case 'text':
-      return { dataAt: head.mark, dataLine: 1 };
-    case 'images':
-      throw dataError(head, undefined, 1, `an image is a file of ${imageFormats}`, 'another one');
-    default:
-      return unreachable(format);
-  }
-}
+/** The start and the shape of the data, for each format; null when the head is too short to tell. */
+const shapes: Record<
+  Format,
+  (head: Head, task: ProbeTask) => Omit<Examined, 'path' | 'bytes' | 'format'> | null
+> = {
+  idx: idxShape,
+  mtx: mtxShape,
+  csv: (head, task) => (task.purpose === 'corpus' ? documentsShape : csvShape)(head, task),
+  ratings: ratingsShape,
+  bow: bowShape,
+  'lda-c': (head) => bagShape(head, 'lda-c'),
+  libsvm: (head) => (head.purpose === 'corpus' ? bagShape(head, 'libsvm') : libsvmShape(head)),
+  text: (head) => ({ dataAt: head.mark, dataLine: 1 }),
+  images(head) {
+    throw dataError(head, undefined, 1, `an image is a file of ${imageFormats}`, 'another one');
+  },
+};
 
 /** The format of a file whose first megabytes are labels alone, or one line. */
 function lastResort(head: Head, task: ProbeTask): Found {
@@ -122,7 +108,7 @@ function lastResort(head: Head, task: ProbeTask): Found {
 /** The shape; an error names the format that was assumed. */
 function shapedBy(head: Head, found: Found, task: ProbeTask) {
   try {
-    return shapeOf(head, found.format, task);
+    return shapes[found.format](head, task);
   } catch (error) {
     if (!(error instanceof SystemError) || error.code !== 'ERR_DATA') throw error;
     throw new SystemError('ERR_DATA', error.message + assumed(found), { cause: error });

@@ -6,7 +6,7 @@ import type { ProbeTask } from '../tasks.ts';
 import type { RatingColumns, RatingsShape } from './shapes.ts';
 import type { Known } from './delimiter.ts';
 import { readDialect, type Dialect } from './dialect.ts';
-import { dataError, headLines, type Head, type HeadLine } from './head.ts';
+import { dataError, headLines, beginOf, withoutLines, type Head, type HeadLine } from './head.ts';
 import { findBaskets } from './baskets.ts';
 import { heldIn } from './layout.ts';
 import { splitCells } from './cells.ts';
@@ -103,12 +103,8 @@ function readLines(found: readonly HeadLine[], task: ProbeTask) {
   const lines = colons
     ? found.map((line) => ({ ...line, text: line.text.replaceAll('::', COLONS) }))
     : found;
-  const known = {
-    delimiter: colons ? COLONS : delimiter,
-    header,
-    names: Object.values(usual),
-    several: true,
-  };
+  const names = Object.values(usual);
+  const known = { delimiter: colons ? COLONS : delimiter, header, names, several: true };
   const dialect = dialectOf(lines, known);
   const aligned = isAligned(dialect) ? dialectOf(lines, { ...known, delimiter: ' ' }) : dialect;
   return { dialect: aligned, colons, lines };
@@ -182,16 +178,9 @@ function lineShape(head: Head, read: Read, task: ProbeTask): RatingsShape {
 /** Null when the head is too short to hold the first line. */
 export function ratingsShape(head: Head, task: ProbeTask) {
   const found = headLines(head, LINES);
-  if (found.length === 0) {
-    if (!head.whole) return null;
-    throw dataError(head, undefined, 1, 'the file has no rows', 'the end of the file');
-  }
+  if (found.length === 0) return withoutLines(head);
   const read = readLines(found, task);
   const layout = severalIn(head, read, task);
   if (layout !== undefined) return { dataAt: head.mark, dataLine: 1, layout };
-  const shape = lineShape(head, read, task);
-  const { first } = read.dialect;
-  if (first !== undefined) return { dataAt: first.at, dataLine: first.number, shape };
-  const last = read.lines.at(-1);
-  return { dataAt: last?.next ?? head.mark, dataLine: (last?.number ?? 0) + 1, shape };
+  return { ...beginOf(head, read.lines, read.dialect.first), shape: lineShape(head, read, task) };
 }

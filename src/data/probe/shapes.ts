@@ -66,13 +66,8 @@ export type MtxShape = {
    * For files without sizes: the entries determine the sizes. These numbers of the first line are the sizes after all
    * if the entries behind it fit them; the data then begins at `dataAt`.
    */
-  readonly unsized?: {
-    readonly rows: number;
-    readonly columns: number;
-    readonly entries: number;
-    readonly dataAt: number;
-    readonly dataLine: number;
-  };
+  readonly unsized?: Pick<MtxShape, 'rows' | 'columns' | 'entries'> &
+    Pick<Probe, 'dataAt' | 'dataLine'>;
   /** Added to rows and columns, as some files number them from 0. */
   readonly shift?: Shift;
 };

@@ -1,7 +1,7 @@
 // A file at an address, as a sparse file on this host: its parts are fetched before somebody reads them, several at a
 // time. A server without ranges sends all of it at once.
-import { createReadStream, createWriteStream } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+import { rm, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createBrotliDecompress, createInflate, createInflateRaw } from 'node:zlib';
@@ -164,33 +164,27 @@ const decoders = { br: () => createBrotliDecompress(), deflate: inflateFor };
 const isDecoded = (encoding = ''): encoding is keyof typeof decoders =>
   Object.hasOwn(decoders, encoding);
 
-/** Decodes a file that is complete, in its place; returns its size. @throws ERR_DATA */
-async function decode(
-  { from: { name }, to }: Fetching,
-  encoding: keyof typeof decoders,
-): Promise<number> {
-  const { size } = await to.file.stat();
-  const plain = `${to.place}.plain`;
+/** Fetches all of an encoded file beside its place, and decodes it; returns its size. @throws ERR_DATA */
+async function decode(fetching: Fetching, encoding: keyof typeof decoders): Promise<number> {
+  const { from, to } = fetching;
   const { at, write, flush } = openWriter(to, 0);
-  let bytes = 0;
-  async function* bounded(pieces: AsyncIterable<Buffer>) {
-    for await (const piece of pieces) {
-      bytes += piece.length;
-      assertBounded(name, size, bytes);
-      yield piece;
-    }
-  }
+  const place = `${to.place}.packed`;
+  const file = await open(place, 'wx', 0o600);
   try {
-    const output = createWriteStream(plain, { mode: 0o600 });
-    await pipeline(createReadStream(to.place), decoders[encoding](to.place), bounded, output);
-    await to.file.truncate(0);
-    for await (const piece of createReadStream(plain)) await write(piece as Buffer);
+    const size = await fetchBytes({ ...fetching, to: { place, file } }, 0);
+    await pipeline(createReadStream(place), decoders[encoding](place), async (pieces) => {
+      for await (const piece of pieces as AsyncIterable<Buffer>) {
+        assertBounded(from.name, size, at() + piece.length);
+        await write(piece);
+      }
+    });
     await flush();
     return at();
   } catch (error) {
-    throw damageOf(name, error);
+    throw damageOf(from.name, error);
   } finally {
-    await rm(plain, { force: true });
+    await file.close();
+    await rm(place, { force: true });
   }
 }
 
@@ -199,7 +193,6 @@ export async function openRemoteFile(from: Connection, to: ScratchFile): Promise
   const { bytes, hasRanges, version, encoding } = await look(from);
   const fetching = { from, to, version };
   if (isDecoded(encoding) && bytes !== 0) {
-    await fetchBytes(fetching, 0);
     return { ...to, bytes: await decode(fetching, encoding), bring: () => Promise.resolve() };
   }
   if (hasRanges && bytes !== undefined) {

@@ -6,12 +6,14 @@
 import { align } from '../../memory/address.ts';
 import type { Range } from '../../base/ranges.ts';
 import type { SampleBlock, SampleFile, Samples } from '../dataset.ts';
-import { withSpill, type Extent, type OpenSpill } from '../spill/file.ts';
+import { withSpill, type OpenSpill } from '../spill/file.ts';
 import { byteOf, isInFile } from '../spill/places.ts';
 import { cutSamples } from './cut.ts';
 import { openRowsAt, storageCode, type Tools } from './directory.ts';
 import { openRooms, spare, type Room } from './rooms.ts';
 import type { BlockSource } from './blocks.ts';
+import type { Arena } from '../../memory/arena.ts';
+import { mostOf } from '../lists.ts';
 
 /** Numbers that are read at once: they stay in a core's cache until they are used. */
 const readBytes = 1 << 20;
@@ -62,44 +64,41 @@ function openIndex({ blocks, first }: Samples) {
 
 type Layout = Pick<Samples, 'storage' | 'stride' | 'scale'>;
 
-export const numbersBytes = (
-  { storage, stride }: Layout,
-  { rows, nonzeros }: SampleBlock,
-): number =>
+const numbersBytes = ({ storage, stride }: Layout, { rows, nonzeros }: SampleBlock): number =>
   storage === 'csr'
     ? 2 * align(nonzeros * 4, 16)
     : align(rows * stride * (storage === 'u8' ? 1 : 4), 16);
 
-/** Copies numbers from their place to `address`. */
-function copy(
-  { u8 }: Tools['arena'],
-  file: OpenSpill,
-  place: number,
-  { address, bytes }: Omit<Extent, 'at'>,
-): void {
-  if (isInFile(place)) file.read({ at: byteOf(place), address, bytes });
-  else u8.copyWithin(address, place, place + bytes);
+/**
+ * The block as it lies at `at`, and its arrays with their places and their addresses there. Entries are counted from
+ * the first one of a parsed block, which need not be among these.
+ */
+function movedTo({ i32 }: Arena, layout: Layout, block: SampleBlock, at: number) {
+  if (layout.storage !== 'csr') {
+    const arrays = [{ place: block.x, address: at, bytes: numbersBytes(layout, block) }];
+    return { here: { ...block, x: at }, arrays };
+  }
+  const before = i32[block.rowStart / 4]! * 4;
+  const bytes = block.nonzeros * 4;
+  const values = at + align(bytes, 16);
+  const arrays = [
+    { place: block.index + before, address: at, bytes },
+    { place: block.value + before, address: values, bytes },
+  ];
+  return { here: { ...block, index: at - before, value: values - before }, arrays };
 }
 
-/** Copies the numbers of a block to `at`; returns the block as it lies there. */
-export function bring(
-  arena: Tools['arena'],
+/** Copies the numbers of a block to memory; returns the block as it lies there. */
+function bring(
+  { u8 }: Arena,
   file: OpenSpill,
-  layout: Layout,
-  { block, at }: { readonly block: SampleBlock; readonly at: number },
+  { here, arrays }: ReturnType<typeof movedTo>,
 ): SampleBlock {
-  const { rowStart, nonzeros, x, index, value } = block;
-  if (layout.storage !== 'csr') {
-    copy(arena, file, x, { address: at, bytes: numbersBytes(layout, block) });
-    return { ...block, x: at };
+  for (const { place, address, bytes } of arrays) {
+    if (isInFile(place)) file.read({ at: byteOf(place), address, bytes });
+    else u8.copyWithin(address, place, place + bytes);
   }
-  // Entries are counted from the first one of a parsed block, which need not be among these.
-  const before = arena.i32[rowStart / 4]! * 4;
-  const bytes = nonzeros * 4;
-  const values = at + align(bytes, 16);
-  copy(arena, file, index + before, { address: at, bytes });
-  copy(arena, file, value + before, { address: values, bytes });
-  return { ...block, index: at - before, value: values - before };
+  return here;
 }
 
 /** Multiplies the columns of a block that was read; dense rows go to `to`. */
@@ -149,7 +148,7 @@ export function openCopier(
       return withSpill(arena, { ...named, mode: 'read' }, (file) =>
         parts.map((part) => {
           if (isReady(part)) return part;
-          const block = bring(arena, file, layout, { block: part, at });
+          const block = bring(arena, file, movedTo(arena, layout, part, at));
           if (numbered !== undefined) {
             const { marks, before } = numbered;
             kernels.occurring_number(block.nonzeros, at, marks, before);
@@ -197,4 +196,31 @@ export function openFileBlocks(
       },
     };
   };
+}
+
+/** Calls `change` with each block in turn, which may leave entries out; blocks of a file are in memory meanwhile. */
+export async function changeBlocks(
+  arena: Arena,
+  data: Samples,
+  change: (block: SampleBlock) => SampleBlock,
+): Promise<readonly SampleBlock[]> {
+  const { spill, blocks, storage } = data;
+  if (spill === undefined) return blocks.map(change);
+  const mark = arena.mark();
+  const at = arena.allocate(mostOf(blocks, (block) => numbersBytes(data, block), 0));
+  const changed: SampleBlock[] = [];
+  for (const block of blocks) {
+    if (!isInFile(storage === 'csr' ? block.index : block.x)) {
+      changed.push(change(block));
+      continue;
+    }
+    withSpill(arena, { ...spill, mode: 'write' }, (file) => {
+      const moved = movedTo(arena, data, block, at);
+      changed.push({ ...block, nonzeros: change(bring(arena, file, moved)).nonzeros });
+      for (const { place, ...array } of moved.arrays) file.write({ at: byteOf(place), ...array });
+    });
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  arena.release(mark);
+  return changed;
 }

@@ -8,7 +8,6 @@ import { refuse, SystemError } from '../../base/errors.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { SampleBlock, Samples, Target } from '../dataset.ts';
 import { classNames } from '../load/classes.ts';
-import { changeBlocks } from '../rows/change-blocks.ts';
 import { isNumber } from '../probe/cells.ts';
 import type { ColumnFacts } from './facts.ts';
 import { findColumn, type Named } from './find-columns.ts';
@@ -17,6 +16,7 @@ import { nameOf } from './names.ts';
 import { judgeNumber } from './numbers.ts';
 import { placeOf, widthOf, type FeatureColumn, type Schema, type TargetColumn } from './schema.ts';
 import type { LoadedSamples, SamplesOptions, KindOf } from '../load/sample-options.ts';
+import { changeBlocks } from '../rows/file-blocks.ts';
 
 /** Fields of several columns to predict, in the order of their names; empty for a single column. @throws ERR_CONFIG */
 export function fieldsOf(

@@ -1,11 +1,12 @@
 // The encoding of a file: the one that a mark in its first bytes declares, else the named one, else the one detected
 // from all of its text.
 import { readPieces } from '../../parse/stream.ts';
-import { createSample } from './evidence.ts';
+import { createSample, VALID } from './evidence.ts';
 import { judge, type Judgement } from './judge.ts';
 import { decoderOf, type Decoder } from './pages.ts';
 import { errorAt } from '../../parse/codes.ts';
 import type { Note, OpenTask } from '../../tasks.ts';
+import { headOf } from '../../bytes.ts';
 
 export type Encoded = {
   readonly name: string;
@@ -28,42 +29,21 @@ function contrast({ words, other }: Judgement): [string, string] {
 /** UTF-8, whose invalid bytes are read in the code page of Western Europe. */
 function mixedDecoder(): Decoder {
   const page = new TextDecoder('windows-1252');
-  const strict = new TextDecoder('utf-8', { fatal: true });
+  const wide = new RegExp(`((?:${VALID.source})+)|[\\x80-\\xff]`, 'g');
+  const decoded = (bytes: Buffer) =>
+    bytes.toString('latin1').replace(wide, (found, valid?: string) => {
+      const own = Buffer.from(found, 'latin1');
+      return valid === undefined ? page.decode(own) : own.toString();
+    });
   let rest = Buffer.alloc(0);
-  const line = (bytes: Buffer): string => {
-    try {
-      return strict.decode(bytes);
-    } catch {
-      const pieces = bytes
-        .toString('latin1')
-        .match(
-          /[\0-\x7f]+|[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^]/g,
-        );
-      const decoded = (pieces ?? []).map((piece) => {
-        const own = Buffer.from(piece, 'latin1');
-        return own.length === 1 ? page.decode(own) : own.toString();
-      });
-      return decoded.join('');
-    }
-  };
-  const lines = (bytes: Buffer): string => {
-    const parts: string[] = [];
-    for (let at = 0; at < bytes.length;) {
-      const feed = bytes.indexOf(10, at);
-      const end = feed < 0 ? bytes.length : feed + 1;
-      parts.push(line(bytes.subarray(at, end)));
-      at = end;
-    }
-    return parts.join('');
-  };
   return {
     decode(piece) {
       const bytes = Buffer.concat([rest, piece]);
       const end = bytes.lastIndexOf(10) + 1;
       rest = bytes.subarray(end);
-      return lines(bytes.subarray(0, end));
+      return decoded(bytes.subarray(0, end)).replace(/^\ufeff/gm, '');
     },
-    end: () => lines(rest),
+    end: () => decoded(rest),
   };
 }
 
@@ -90,24 +70,16 @@ async function findOut(path: string, source: Parameters<typeof readPieces>[0]): 
   return { name: found.encoding, decoder: decoderOf(found.encoding, true), notes };
 }
 
+/** Declares a text as UTF-8. */
 const MARK = Buffer.of(0xef, 0xbb, 0xbf);
 
-/** True if a mark at the beginning declares the text as UTF-8. */
-async function isMarked(source: Parameters<typeof readPieces>[0]): Promise<boolean> {
-  for await (const piece of readPieces(source)) return MARK.equals(piece.subarray(0, 3));
-  return false;
-}
-
-/** The encoding of the text of a task, which comes from `source`. */
-export async function encodingOf(
-  task: OpenTask,
-  source: Parameters<typeof readPieces>[0],
-): Promise<Encoded> {
-  const { path, wrapping, encoding } = task;
+/** The encoding of the text of a task. */
+export async function encodingOf(task: OpenTask): Promise<Encoded> {
+  const { path, place, control, wrapping, encoding } = task;
   // A mark is stronger evidence than a name.
   const name = wrapping === 'text' ? encoding : wrapping;
-  if (name === undefined || (wrapping === 'text' && (await isMarked(source)))) {
-    return findOut(path, source);
+  if (name === undefined || (wrapping === 'text' && MARK.equals(headOf(place, 3)))) {
+    return findOut(path, { path: place, control });
   }
   return { name, decoder: decoderOf(name, wrapping === 'text'), notes: [] };
 }

@@ -3,7 +3,7 @@
 /** Largest number of words that are kept, and bytes of each. */
 const WORDS_MAX = 2000;
 const WORD_BYTES = 60;
-const VALID = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}/g;
+export const VALID = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}/g;
 
 /** Most bytes at the end of a piece that wait for the next piece, since their word may go on there. */
 const LONGEST = 4096;

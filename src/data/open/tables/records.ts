@@ -6,11 +6,10 @@ import { limits } from '../../../base/limits.ts';
 import { quoted, errorAt } from '../../parse/codes.ts';
 import { refuse } from '../refused.ts';
 import type { Cell } from './cells.ts';
-import { createColumns, type Columns, type Fill } from './columns.ts';
+import { createColumns, type Fill } from './columns.ts';
 import { rowsInside, type Inside } from './json-object.ts';
 import { JSON_COMMENTS, movesKeys, readable, withMarks, withoutMarks } from './json-text.ts';
 import { flatten, lastColumnNotes } from './rows.ts';
-import type { Note } from '../../tasks.ts';
 
 /** A text of JSON. Each call of `pieces` starts at the beginning of the text: most texts are read twice. */
 type JsonText = {
@@ -161,61 +160,39 @@ async function insideOf(json: JsonText): Promise<Inside | undefined> {
   return inside;
 }
 
-type Records = {
-  readonly columns: Columns;
-  /** Records are objects: their keys are the names of the columns. */
-  readonly named: boolean;
-  readonly rows: () => AsyncIterable<Fill> | Iterable<Fill>;
-};
-
-function insideRecords({ path, between }: JsonText, { records }: Inside): Records {
-  const seen = createColumns(path);
-  const fills = records.map((record) => unmarkedCellsOf(record, between));
-  fills.forEach((fill) => seen.see(fill));
-  return { columns: seen.end(), named: !records.every(Array.isArray), rows: () => fills };
-}
-
-/** Reads the file twice: a key may first appear in the last record. */
-async function recordsOf(json: JsonText): Promise<Records> {
+/** @throws ERR_DATA for text that has no records. `names` are absent if the records are lists. */
+export async function readRecords(json: JsonText) {
   const { path, between } = json;
-  const seen = createColumns(path);
-  let count = 0;
-  let named = true;
-  for await (const found of textsOf(json)) {
-    const { text } = found;
-    count += 1;
-    named &&= !text.startsWith('[');
-    if (movesKeys(text)) seen.see(unmarkedCellsOf(parse(path, found, withMarks(text)), between));
-    else seen.see(cellsOf(parse(path, found), between));
-  }
-  if (count === 0) throw new SystemError('ERR_DATA', `${path}:1:1: the file has no records`);
-  const rows = async function* () {
-    for await (const found of textsOf(json)) yield cellsOf(parse(path, found), between);
-  };
-  return { columns: seen.end(), named, rows };
-}
-
-type RecordTable = {
-  /** Names of the columns; absent if the records are lists. */
-  readonly names?: readonly string[];
-  readonly notes: readonly Note[];
-  readonly rows: () => AsyncIterable<readonly Cell[]>;
-};
-
-/** @throws ERR_DATA for text that has no records */
-export async function readRecords(json: JsonText): Promise<RecordTable> {
-  const { path } = json;
   const inside = await insideOf(json);
-  const { columns, named, rows } = inside ? insideRecords(json, inside) : await recordsOf(json);
+  /** Records with their cells. `keepsPlaces`: keys that are numbers stay where they stand, which takes longer. */
+  async function* records(keepsPlaces: boolean): AsyncGenerator<readonly [object, Fill]> {
+    for (const record of inside?.records ?? []) yield [record, unmarkedCellsOf(record, between)];
+    for await (const found of inside ? [] : textsOf(json)) {
+      const isMarked = keepsPlaces && movesKeys(found.text);
+      const record = parse(path, found, isMarked ? withMarks(found.text) : found.text);
+      yield [record, (isMarked ? unmarkedCellsOf : cellsOf)(record, between)];
+    }
+  }
+  // The file is read twice: a key may first appear in the last record.
+  const seen = createColumns(path);
+  let [count, lists] = [0, 0];
+  for await (const [record, fill] of records(true)) {
+    seen.see(fill);
+    count += 1;
+    if (Array.isArray(record)) lists += 1;
+  }
+  if (count === 0 && !inside)
+    throw new SystemError('ERR_DATA', `${path}:1:1: the file has no records`);
+  const named = inside ? lists < count : lists === 0;
+  const columns = seen.end();
   const from = withoutMarks(inside?.at ?? '');
   const place =
     from === '' ? [] : [{ text: `${path}: read from the list "${from}"`, doubt: false }];
-  const last = named ? lastColumnNotes(path, columns) : [];
   return {
-    ...(named && { names: columns.names }),
-    notes: [...place, ...last],
+    names: named ? columns.names : undefined,
+    notes: [...place, ...(named ? lastColumnNotes(path, columns) : [])],
     async *rows() {
-      for await (const row of rows()) yield columns.row(row);
+      for await (const [, fill] of records(false)) yield columns.row(fill);
     },
   };
 }

@@ -94,12 +94,10 @@ export async function* rowsOf(
     for (const tag of tags) {
       switch (tag.name) {
         case 'row':
+        case 'row/':
           number = Number(attribute(tag, 'r') ?? number + 1);
           column = -1;
           cells = [];
-          break;
-        case 'row/':
-          number = Number(attribute(tag, 'r') ?? number + 1);
           break;
         case 'c':
           cell = begin(tag);
