@@ -131,6 +131,12 @@ const several: readonly (readonly [
     3,
   ],
   [
+    'groups in two lines, the second the same throughout',
+    ['2021,,2022,', 'Q1,Q1,Q1,Q1', 'sold,cost,sold,cost', '1,2,3,4', '5,6,7,8', '9,1,2,3'],
+    ['2021 Q1 sold', '2021 Q1 cost', '2022 Q1 sold', '2022 Q1 cost'],
+    4,
+  ],
+  [
     'groups that are not needed',
     ['who,,what,', 'age,size,price,count', '1,2,3,4', '5,6,7,8', '9,1,2,3'],
     ['age', 'size', 'price', 'count'],

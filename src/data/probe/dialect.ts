@@ -109,10 +109,12 @@ function namesInComment(comments: readonly HeadLine[], delimiter: string, usual:
   return isNames ? cells : undefined;
 }
 
-/** The cells of the lines without repetitions of the first: concatenated files repeat the names. */
+/** The cells of the lines without repetitions of the first: concatenated files repeat the names, and their byte order mark. */
 function withoutRepeats(table: readonly Split[]): readonly (readonly string[])[] {
   const first = table[0]?.line.text;
-  return table.filter(({ line }, i) => i < 2 || line.text !== first).map(({ cells }) => cells);
+  const isRepeat = ({ line }: Split, i: number) =>
+    i > 1 && line.text.replace(/^\ufeff/, '') === first;
+  return table.filter((row, i) => !isRepeat(row, i)).map(({ cells }) => cells);
 }
 
 function checkDelimiter(delimiter: string | undefined): void {

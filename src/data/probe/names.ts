@@ -183,12 +183,12 @@ function groupedNames([groups = [], names = [], ...below]: Rows) {
     const isAlone = names.indexOf(name) === names.lastIndexOf(name);
     return isAlone && !isWhole ? name : `${spread[column]} ${name}`.trim();
   });
-  if (distinct(joined) <= distinct(groups)) return undefined;
   // A third line tells the columns apart: 2022 Q1 sold, 2022 Q1 cost.
   const whole = joined.map((name, column) => `${name} ${unit[column] ?? ''}`.trim());
   const isThird =
     hasUnits && distinct(joined) < joined.length && distinct(whole) > distinct(joined);
-  return isThird ? { names: whole, lines: 3 } : { names: joined, lines: 2 };
+  const found = isThird ? { names: whole, lines: 3 } : { names: joined, lines: 2 };
+  return distinct(found.names) > distinct(groups) ? found : undefined;
 }
 
 /** True if a line with one cell fewer has the names of all columns but the first, which names the rows. */
