@@ -88,6 +88,7 @@ const AS_TEXT: i32 = 2;
 const AS_DATE: i32 = 3;
 const AS_LABEL: i32 = 4;
 const AS_NUMBER_LABEL: i32 = 5;
+/** The cell names the row: 8 i32 bits, 1 as its id, 2 as its group */
 const AS_ID: i32 = 6;
 /**
  * The words of the cell, each with a column, from that of field 4 on: 8 i32 map, 16 u32 table of words, 20 i32 shift,
@@ -256,7 +257,7 @@ function valueOf(
  *   labelled   1: rows without a label are left out; 0: they get the label −1 or NaN
  *   gaps       what happens to rows with other missing cells
  *   records    number of records in the plan
- *   ids        rows × 2 u32: beginning and end of the text of AS_ID
+ *   ids        rowsMax × 2 u32: beginning and end of the id of each row; behind them the same of its group
  */
 export function table_encode(
   text: usize, end: usize, state: usize, delimiter: i32, comment: i32, columns: i32, records: i32, plan: usize,
@@ -289,7 +290,9 @@ export function table_encode(
       v128.store(cells, i64x2.splat(0));
     }
     store<i32>(place, -1);
-    store<u64>(ids + (<usize>rows << 3), 0);
+    const id = ids + (<usize>rows << 3), group = id + (<usize>rowsMax << 3);
+    store<u64>(id, 0);
+    store<u64>(group, 0);
     const entries = n;
     let ended = false, hasLabel = labelled == 0, whole = true, isRow = true;
     for (let column = 0; column < columns; column++) {
@@ -326,8 +329,9 @@ export function table_encode(
           continue;
         }
         if (operation == AS_ID) {
-          store<u32>(ids + (<usize>rows << 3), <u32>at);
-          store<u32>(ids + (<usize>rows << 3), <u32>last, 4);
+          const both = <u64>at | <u64>last << 32;
+          if (form & 1) store<u64>(id, both);
+          if (form & 2) store<u64>(group, both);
           continue;
         }
         if (operation == AS_LABEL) {

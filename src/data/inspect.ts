@@ -183,7 +183,7 @@ async function measure(
     return [{ kind: judgement.kind, ...placeOf(column), form: judgement.form }];
   });
   const features = own.map((feature, to) => ({ feature: { ...feature, to }, field: feature.at }));
-  const { placing, odd } = placed(probe, found, { features, habits, codes, id: -1 });
+  const { placing, odd } = placed(probe, found, { features, habits, codes });
   if (own.length === 0) return { rows: columns[0]?.rows ?? 0, cells: [], odd };
   const stride = Math.ceil(own.length / 4) * 4;
   const form = { columns: own.length, stride, labelled: false, gaps: 'fill' } as const;

@@ -345,6 +345,8 @@ export type Piece = SampleBlock & {
   /** For documents: names by line, and the place of rows × f32 years, 0 for none. */
   readonly names: string;
   readonly dates: number;
+  /** For samples: the names of their groups, by line. */
+  readonly groups: string;
   /** For a table: facts about its columns, or the outcome of reading their cells. */
   readonly profile?: ChunkProfile;
   readonly tallies?: Tallies;

@@ -3,18 +3,18 @@ import { SystemError } from '../base/errors.ts';
 import { partitionsFor, type World } from '../base/world.ts';
 import { unreadFiles, type Dataset, type Samples } from '../data/dataset.ts';
 import type { Arena } from '../memory/arena.ts';
-import {
-  type Model,
-  type Session,
-  type TrainOutcome,
-  type TrainRequest,
-  type LooseModel,
+import type {
+  Model,
+  Session,
+  TrainOutcome,
+  TrainRequest,
+  LooseModel,
 } from '../models/contract/model.ts';
 import { rowColumnsIn } from '../models/contract/row-columns.ts';
 import { withWanted } from './wanted.ts';
 import { columnOf } from '../models/subset.ts';
 import type { JobHost } from '../supervisor/host.ts';
-import { readBoth, readSamples, withLoaders, type Reading } from './input.ts';
+import { readBoth, withLoaders, type Reading } from './input.ts';
 import { readValidation } from './validation.ts';
 import type { JobHooks, TrainJob } from './job.ts';
 import { housingOf, testHousing } from './memory/training.ts';
@@ -78,24 +78,6 @@ function pairsOf(model: LooseModel, options: TrainJob['options']): Partial<Readi
 
 type Asked = { readonly job: TrainJob; readonly hooks: JobHooks; readonly world: World };
 
-/** The group of each row, for a model that keeps the names of rows: one column of names is read at a time. */
-async function groupsBeside(
-  host: JobHost,
-  { job, hooks }: Asked,
-  how: Pick<Reading, 'group' | 'labels'>,
-): Promise<Pick<Samples, 'groups'>> {
-  const mark = host.arena.mark();
-  const quiet = { ...hooks, onEvent: () => undefined };
-  const reading = { host, hooks: quiet, input: job.input, ...how };
-  const { groups } = await withLoaders(
-    host,
-    (pool) => readSamples({ ...reading, pool }, job.data),
-    job.data,
-  );
-  host.arena.release(mark);
-  return groups === undefined ? {} : { groups };
-}
-
 /** The data of a training, and its test data with the same classes and columns. */
 export async function readFor(host: JobHost, model: LooseModel, asked: Asked): Promise<Read> {
   const { job, hooks, world } = asked;
@@ -111,8 +93,8 @@ export async function readFor(host: JobHost, model: LooseModel, asked: Asked): P
     hooks,
     world,
     partitions: job.partitions ?? partitionsFor(world, model.partitions),
-    input: isRanked || (group && !model.ids) ? job.input : withoutGroup(job),
-    ...(!model.ids && group),
+    input: isRanked || group ? job.input : withoutGroup(job),
+    ...group,
     ...terms,
     whole: model.whole,
     ids: model.ids,
@@ -133,12 +115,10 @@ export async function readFor(host: JobHost, model: LooseModel, asked: Asked): P
     [...data, ...test, ...validationFiles(job.options)],
   );
   const { arena } = host;
-  const isNamed = model.ids === true && group && !isRanked;
-  const groups = isNamed ? await groupsBeside(host, asked, { ...terms, ...group }) : {};
   const labelled = await withWanted(read.data, { arena, world }, job.wish?.label);
   const times =
     apart?.time === undefined || world.size > 1
       ? {}
       : { times: timesOf(arena, labelled, apart.time) };
-  return { ...read, data: { ...labelled, ...groups, ...times } as Dataset };
+  return { ...read, data: { ...labelled, ...times } as Dataset };
 }

@@ -100,6 +100,21 @@ test('saved: a total below a compressed table is no row', async () => {
   assert.equal([plain.rows, packed.rows], [rows.length, rows.length]);
 });
 
+test('saved: joined files, each with a byte order mark before its names', async () => {
+  const rows = days.map((_, i) => `${(i * 7) % 23},${['Oslo', 'Rome'][i % 2]},${'abc'[i % 3]}\n`);
+  const part = `\ufeffn,town,kind\n${rows.join('')}`;
+  const { rows: count, columnNames, classes } = await read(part + part);
+  assert.equal([count, columnNames], [80, ['n', 'town=Oslo', 'town=Rome']]);
+  assert.equal(classes, ['a', 'b', 'c']);
+});
+
+test('saved: ids and groups of the rows are read in one pass', async () => {
+  const text = 'id,shop,size,kind\nR1,north,1,a\nR2,south,5,b\nR3,north,2,a\nR4,east,7,b\n';
+  const { ids, groups = [], columnNames } = await read(text, { ids: true, group: 'shop' });
+  assert.equal(ids, { column: 'id', parts: [{ rows: 4, lines: 'R1\nR2\nR3\nR4' }] });
+  assert.equal([[...groups], columnNames], [[0, 1, 0, 2], ['size']]);
+});
+
 test('saved: rows of tabs alone are none', async () => {
   const text = tableOf('name', days).replaceAll(',', '\t');
   assert.is((await read(`${text}\t\t\n\t\t\n`, { labels: 'none' })).rows, days.length);

@@ -129,7 +129,7 @@ function numberClasses(labels: readonly string[], joinCase: boolean) {
 }
 
 /**
- * The group in which each row is ranked, by the names of the rows: numbers in the order of appearance. @throws
+ * The group in which each row is ranked, by the names of the groups: numbers in the order of appearance. @throws
  * ERR_DATA with the text `lacks` if a row has no group
  */
 export async function numberGroups(
@@ -140,7 +140,7 @@ export async function numberGroups(
   const groups = new Int32Array(rows);
   const breathe = breather();
   let row = 0;
-  for (const { names, rows: count } of pieces) {
+  for (const { groups: names, rows: count } of pieces) {
     if (count === 0) continue;
     for (const name of names.split('\n')) {
       const number = numbers.get(name) ?? numbers.size;

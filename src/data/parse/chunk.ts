@@ -17,6 +17,7 @@ import type { Rules, TripleRules } from './rules.ts';
 import { keepNumbers, putNumbers } from './in-file.ts';
 import { call, keep, type LoaderThread } from './thread.ts';
 import { runParser } from './lines.ts';
+import { upTo } from '../lists.ts';
 
 /** Dense rows: u8 as long as every value of the data so far is an integer in 0..255. */
 function keepDense({ thread, task }: Lines, rows: number, value: number, dense: Dense) {
@@ -34,14 +35,25 @@ function keepDense({ thread, task }: Lines, rows: number, value: number, dense: 
   return { storage: 'u8' as const, x: keepNumbers(thread, task, value, rows * stride) };
 }
 
-/** Names of the rows, and dates of documents, where they have them. */
-function fieldsOf(thread: LoaderThread, rows: number, { dates = 0, names = 0 }: Output) {
-  if (names === 0) return {};
-  const texts = Array.from({ length: rows }, (_, row) => {
-    const [from = 0, to = 0] = thread.u32.subarray(names / 4 + 2 * row, names / 4 + 2 * row + 2);
+/** Names and groups of the rows, and dates of documents, where they have them. */
+function fieldsOf(
+  thread: LoaderThread,
+  rows: number,
+  { dates = 0, names = 0, groups = 0 }: Output,
+) {
+  const textOf = (at: number) => {
+    const [from = 0, to = 0] = thread.u32.subarray(at / 4, at / 4 + 2);
     return from === 0 ? '' : textAt(thread, from, to - from);
-  });
-  return { dates: dates === 0 ? 0 : keep(thread, dates, rows * 4), names: texts.join('\n') };
+  };
+  const linesAt = (at: number) =>
+    upTo(at === 0 ? 0 : rows)
+      .map((row) => textOf(at + 8 * row))
+      .join('\n');
+  return {
+    names: linesAt(names),
+    groups: linesAt(groups),
+    dates: dates && keep(thread, dates, rows * 4),
+  };
 }
 
 type Dense = { readonly columns: number; readonly stride: number };

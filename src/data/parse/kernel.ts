@@ -158,6 +158,8 @@ export type Output = Record<'target' | 'value', number> & {
   /** Documents of fields: rows × f32, rows × 2 u32. */
   readonly dates?: number;
   readonly names?: number;
+  /** Samples: the names of their groups, rows × 2 u32. */
+  readonly groups?: number;
   /** Ratings: rows × f64; 0: none. */
   readonly times?: number;
 };
@@ -190,5 +192,6 @@ export const emptyPiece: Piece = {
   minimum: 0,
   maximum: 0,
   names: '',
+  groups: '',
   dates: 0,
 };

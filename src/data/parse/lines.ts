@@ -21,9 +21,9 @@ function runLibsvm(lines: Lines, rules: LibsvmRules) {
   // A row is a digit and a line feed at least, and all but the last lie inside the chunk.
   const rowsMax = Math.min(bytes >> 1, (lines.task.source.chunkBytes >> 1) + 1);
   const rows = sparseRows(place, rowsMax, bytes >> 2);
-  const names = rules.queries ? place(rowsMax * 8) : 0;
-  const own = { indexMax, labelling: LABELLINGS.indexOf(rules.labels), queries: names };
-  return runKernel(lines, 'parse_libsvm', { ...rules, ...rows, ...own }) && { ...rows, names };
+  const groups = rules.queries ? place(rowsMax * 8) : 0;
+  const own = { indexMax, labelling: LABELLINGS.indexOf(rules.labels), queries: groups };
+  return runKernel(lines, 'parse_libsvm', { ...rules, ...rows, ...own }) && { ...rows, groups };
 }
 
 /** Entries that the size line of the file promises, and that the task has not read yet. */

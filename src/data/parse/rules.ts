@@ -9,7 +9,7 @@ export type LibsvmRules = {
   readonly labels: Labelling;
   /** Lines without a label are samples too. */
   readonly bare: boolean;
-  /** The groups of `qid:` entries are kept as names of the rows. */
+  /** The groups of `qid:` entries are kept. */
   readonly queries: boolean;
 };
 export type CsvRules = {
@@ -129,8 +129,9 @@ export type TableRules = LineForm & {
   readonly gaps: 'fill' | 'drop' | 'refuse';
   /** Fields that are texts whose scripts may have no blanks between words: cut-words.ts. */
   readonly cut: readonly number[];
-  /** True if a column is kept as the names of the rows. */
+  /** True if a column is kept as the names of the rows, and as their groups. */
   readonly ids: boolean;
+  readonly groups: boolean;
 };
 export type Rules =
   | LibsvmRules

@@ -50,7 +50,7 @@ function roomFor(thread: LoaderThread, rules: TableRules, bytes: number) {
     entriesMax,
     tallies: place(records * TALLY_BYTES),
     target: place(rowsMax * 4),
-    ids: place(rowsMax * 8),
+    ids: place(rowsMax * 16),
     rowStart: place(sparse ? (rowsMax + 1) * 4 : 0),
     index: place(sparse ? entriesMax * 4 : 0),
     value: place(sparse ? entriesMax * 4 : rowsMax * stride * 4),
@@ -72,7 +72,8 @@ export function encodeLines(all: Lines, rules: TableRules): void {
     done.bytesOnly &&= found.bytesOnly;
     const tallies = talliesAt(thread, room.tallies, rules.records, done.lines);
     if (found.rows > 0 || hasCells(tallies)) {
-      const output = { ...room, names: rules.ids ? room.ids : 0 };
+      const groups = rules.groups ? room.ids + room.rowsMax * 8 : 0;
+      const output = { ...room, names: rules.ids ? room.ids : 0, groups };
       done.pieces.push({ ...keepBlock(lines, output, found.rows, found.entries), tallies });
     }
     advance(lines, found);

@@ -104,7 +104,6 @@ function plainColumns(probe: Probe, label: number, options: SamplesOptions): Stu
     habits: schema,
     texts: new Map(),
     codes: [],
-    id: -1,
   };
   const more = positions.length - own.length;
   const doubts = [`${more} columns beyond the training data's ${own.length} were left out`];

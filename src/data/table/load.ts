@@ -84,12 +84,14 @@ export async function planRows(
   rows: Pick<TableRules, 'columns' | 'stride' | 'labelled' | 'gaps'>,
 ) {
   const { fields } = shapeOf(probes[0]);
+  const { id = -1, group = -1 } = placing;
   const cells = planCells(fields, placing);
   const own = {
     records: cells.length / PLAN_CELLS,
     plan: placeIntegers(session.arena, cells),
     known: await session.ask(knownTexts(fields, placing)),
-    ids: placing.id >= 0,
+    ids: id >= 0,
+    groups: group >= 0,
     cut: placing.features.flatMap(({ feature, field }) => ('cut' in feature ? [field] : [])),
   };
   return plansOf(probes, (form) => ({ kind: 'table', ...form, ...rows, ...own }));
@@ -172,20 +174,21 @@ async function labelRows(
   return { ...found, classes: like?.classes ?? [] };
 }
 
-/** The names of the rows: their groups, or the ids in a column of the table. */
+/** The ids of the rows and their groups, where columns of the table have them. */
 async function rowNames(
   parsed: Parsed,
   probe: Probe,
-  { id }: FilePlacing,
+  { id = -1 }: FilePlacing,
   { group }: SamplesOptions,
 ) {
-  if (group !== undefined) {
-    return { groups: await numberGroups(parsed, `${probe.path}: ${group} is empty`) };
-  }
   const parts = parsed.pieces.flatMap(({ names: lines, rows }) =>
     rows === 0 ? [] : { rows, lines },
   );
-  return id < 0 ? {} : { ids: { column: shapeOf(probe).names[id] ?? 'id', parts } };
+  const lacks = `${probe.path}: ${group} is empty`;
+  return {
+    ...(id >= 0 && { ids: { column: shapeOf(probe).names[id] ?? 'id', parts } }),
+    ...(group !== undefined && { groups: await numberGroups(parsed, lacks) }),
+  };
 }
 
 const lackingIn = ({ placing: { label }, schema: { targets } }: Studied): string =>

@@ -66,8 +66,9 @@ export type FilePlacing = {
   readonly habits: Habits;
   /** Tables of words of columns of texts, by field. */
   readonly lexicons?: ReadonlyMap<number, Numbering>;
-  /** A column that names the rows; −1: none. */
-  readonly id: number;
+  /** A column that names the rows, and one that names their groups; −1: none. */
+  readonly id?: number;
+  readonly group?: number;
   /** Codes that stand for missing values in any column. */
   readonly codes: readonly string[];
   /** By field, texts that show that a line is no row (odd-rows.ts): in columns to predict, and in any column. */
@@ -245,7 +246,7 @@ function partCells(
 
 /** The plan of the kernel: 8 × i32 for each record. */
 export function planCells(fields: number, placing: FilePlacing): Int32Array {
-  const { features, label, id, lexicons, codes, noLabels } = placing;
+  const { features, label, id = -1, group = -1, lexicons, codes, noLabels } = placing;
   const records = recordsOf(fields, placing);
   const codedAt = (field: number) =>
     codes.length > 0 || noLabels?.has(field) === true ? flags.codes : 0;
@@ -258,7 +259,9 @@ export function planCells(fields: number, placing: FilePlacing): Int32Array {
     cells[lasts[field]! * PLAN_CELLS + PLAN_CELLS - 1] = record + 1;
     lasts[field] = record;
   };
-  if (id >= 0) set(id, [operation.id, -1, 0, -1]);
+  for (const field of [id, group].filter((at) => at >= 0)) {
+    set(field, [operation.id, -1, (field === id ? 1 : 0) | (field === group ? 2 : 0), -1]);
+  }
   for (const [i, placed] of features.entries()) {
     const { feature, field, needed } = placed;
     const missing = feature.missing ?? -1;

@@ -349,11 +349,12 @@ export async function study(
   const everyText = column !== undefined && named.kindOf(column.at) === 'categorical';
   const label = column && labelPlan(column, labels, { habits, everyText, path: first.path });
   const { group } = named;
-  const id = group < 0 && options.ids ? (identifierIn(schema.leftOut, schema)?.at ?? -1) : group;
+  const id = options.ids === true ? (identifierIn(schema.leftOut, schema)?.at ?? -1) : -1;
   const features = allColumns(schema).map((feature, i) => {
     return { feature, field: feature.at, needed: i >= schema.features.length };
   });
-  const { placing, odd } = placed(first, found, { features, label, habits, lexicons, codes, id });
+  const own = { features, label, habits, lexicons, codes, id, group };
+  const { placing, odd } = placed(first, found, own);
   const form = label?.kind === 'number' && { form: label.form };
   const missing = codes.length > 0 && { missingValues: codes };
   return {
@@ -428,13 +429,13 @@ export async function adopt(
   const group = groupAt(columns, options, label?.at);
   const used = new Set([...matched.fields, at]);
   const others = columns.filter((column) => !used.has(column.at));
-  const id = options.ids === true ? (identifierIn(others, schema)?.at ?? -1) : group;
+  const id = options.ids === true ? (identifierIn(others, schema)?.at ?? -1) : -1;
   const lexicons = new Map<number, Numbering>();
   for (const { feature, field } of features) {
     if (feature.kind === 'words')
       lexicons.set(field, await tableOf(session, probes, feature.words));
   }
-  const own = { features, label, habits: schema, lexicons, codes, id };
+  const own = { features, label, habits: schema, lexicons, codes, id, group };
   const { placing, odd } = placed(first, found, own, !compared);
   const totals = probes.flatMap((probe) => inFile(probe, shapeOf(probe).totals ?? []));
   const forms = inFile(first, formDoubts(placing, columns, { before: schema, now }));
