@@ -15,6 +15,7 @@ import type { Format, Probe } from './probe/shapes.ts';
 import type { SamplesOptions, LoadedSamples } from './load/sample-options.ts';
 import type { Arrays } from './tasks.ts';
 import { sumOf } from './lists.ts';
+import { tellIdle } from './open/look.ts';
 
 export type { Host, Watch } from './load/session.ts';
 
@@ -97,16 +98,13 @@ function checkHousing({ path }: Pick<Probe, 'path'>, format: Format, { housing }
   throw new SystemError('ERR_CONFIG', `${rule}, ${path} is ${format}: leave it out`);
 }
 
-/** Tells that options about words have no effect on a format without words. */
-function tellWordless({ tell }: Session, { path, format }: Probe, { table = {} }: SamplesOptions) {
-  const asked = { '--text': table.text, '--tf-idf': table.tfIdf, '--phrases': table.phrases };
-  const given = Object.entries(asked).flatMap(([name, value]) => (value ? [name] : []));
-  if (format === 'csv' || given.length === 0) return;
-  const rule = `${given.join(' and ')} ${given.length > 1 ? 'have' : 'has'} no effect`;
-  tell({
-    text: `${path}: ${rule}: words are in columns of a table, this is ${format}`,
-    doubt: true,
-  });
+/** Tells that options about columns and images have no effect on other formats. */
+function tellOthers(session: Session, { path, format }: Probe, options: SamplesOptions): void {
+  const { table: { joinCase: _, ...table } = {}, label, imageSize } = options;
+  const columns = { ...table, label: label === 'last' ? undefined : label };
+  if (format !== 'csv')
+    tellIdle(session, path, columns, `columns are in tables, this is ${format}`);
+  if (format !== 'images') tellIdle(session, path, { imageSize }, `this is ${format}`);
 }
 
 const loadImages = async (...given: Parameters<typeof import('./images/load.ts').loadImages>) =>
@@ -154,7 +152,7 @@ async function readSamples(
   session.expect(sumOf(probes, ({ bytes }) => bytes));
   checkGroup(first, options);
   checkHousing(first, first.format, options);
-  tellWordless(session, first, options);
+  tellOthers(session, first, options);
   switch (first.format) {
     case 'libsvm':
       return (await import('./load/text-samples.ts')).loadLibsvm(session, probes, options);

@@ -220,7 +220,10 @@ export async function withSession<R>(
 ): Promise<R> {
   const { arena, pool, world = soloWorld(1) } = host;
   const { signal, encoding, sheet, partitions = partitionsFor(world), whole = false } = watch;
-  const { given = new Map<string, SharedArrayBuffer>(), onNote: tell = () => {} } = watch;
+  const { given = new Map<string, SharedArrayBuffer>() } = watch;
+  const told = new Set<string>();
+  // A file is looked at in each attempt.
+  const tell = (note: Note) => told.size < told.add(note.text).size && watch.onNote?.(note);
   const files = openFiles(world, { remote: watch.remote, folder: watch.spill?.directory });
   const texts = createTexts();
   for (const path of given.keys()) renew(texts.of(path), oddity.plain | oddity.unbroken);

@@ -65,6 +65,7 @@ export async function open(
   const task = { ...how, ...opening, encoding, path, place, to, control };
   const result = await session.ask({ ...task, kind: 'open' });
   replace(session, path, to, result);
+  text.isConverted ||= result.content === 'table' && how.wrapping !== 'layout';
   await files.scratch.drop(place);
   const unbroken = result.content === 'table' || how.delimiter !== undefined;
   renew(text, (result.content === 'bytes' ? 0 : oddity.plain) | (unbroken ? oddity.unbroken : 0));
@@ -86,6 +87,33 @@ async function openFolder(session: Session, path: string, asked: Asked): Promise
   if (files.placeOf(path) !== files.homeOf(path) || !(await isFolder(path))) return;
   const found = await (await import('./text-folder.ts')).textsIn(path, columns !== undefined);
   if (found !== undefined) await gatherTexts(session, path, found);
+}
+
+/** Tells of the given options, by their names, that they have no effect on a file. */
+export function tellIdle({ tell }: Session, path: string, options: object, why: string): void {
+  const names = Object.entries(options).flatMap(([name, value]) =>
+    value === undefined ? [] : [`--${name.replace(/[A-Z]/g, '-$&').toLowerCase()}`],
+  );
+  const rule = `${names.join(' and ')} ${names.length > 1 ? 'have' : 'has'} no effect`;
+  if (names.length > 0) tell({ text: `${path}: ${rule}: ${why}`, doubt: true });
+}
+
+/** Tells of options about the form of a file that do not apply to it. */
+function tellUnformed(
+  session: Session,
+  { path, format }: Probe,
+  { delimiter, header }: Asked,
+): void {
+  const { was, table, isConverted } = session.texts.of(path);
+  const what = [...was].at(-1) ?? format;
+  const { sheet } = [...was].some((own) => own.startsWith('xlsx')) ? {} : session.opening;
+  tellIdle(session, path, { sheet }, 'this is no workbook');
+  // A table may name images, and programs say the form of their own rows.
+  if (session.given.has(path) || format === 'images') return;
+  const isTable = format === 'csv' || format === 'ratings';
+  const isNamed = !isTable || (isConverted && table?.header !== undefined);
+  const idle = { ...((!isTable || isConverted) && { delimiter }), ...(isNamed && { header }) };
+  tellIdle(session, path, idle, `this is ${isTable ? what : format}`);
 }
 
 async function lookAt(session: Session, path: string, asked: Asked): Promise<Look> {
@@ -112,6 +140,7 @@ async function lookAt(session: Session, path: string, asked: Asked): Promise<Loo
       continue;
     }
     text.last = result.probe;
+    tellUnformed(session, result.probe, asked);
     const isTexts = labelledTexts.some((was) => text.was.has(was));
     const probe = { ...result.probe, ...(isTexts && { isTexts }) };
     const packing = packings.find((name) => [...text.was].join() === name);

@@ -11,6 +11,8 @@ export type Text = {
   readonly was: Set<string>;
   /** Settings of the table that the file was converted to. */
   table?: FileForm;
+  /** The file had another format than separated text. */
+  isConverted?: boolean;
   /** The last probe of the file. */
   last?: Probe;
   /** Oddities that the last attempt found. */

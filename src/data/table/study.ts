@@ -36,6 +36,7 @@ import type { CellForm, Schema, WordsColumn } from './schema.ts';
 import type { SamplesOptions, TableOptions } from '../load/sample-options.ts';
 import { mixedDoubts } from './doubts.ts';
 import { where } from '../lists.ts';
+import { tellIdle } from '../open/look.ts';
 
 /**
  * By column number, the option that gives a column another role than a feature or the label: weights of the rows, or
@@ -211,6 +212,8 @@ export async function examine(
     ...features.flatMap((column) => leftOutDoubt(column, judged.get(column.at))),
     ...inFile(first, [...mixedDoubts(numbers), ...far]),
   ];
+  const hasDates = [...judged.values()].some(({ kind }) => kind === 'date');
+  if (!hasDates) tellIdle(session, first.path, { dayFirst: table.dayFirst }, 'no column has dates');
   const label = target && columns[target.at];
   return { found, columns, label, targets, named, judged, habits, codes, notes, doubts };
 }

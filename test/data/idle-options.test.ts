@@ -1,0 +1,50 @@
+// An option about files that has no effect on a file says so.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
+import { put, samplesOf, startHost } from '../helpers/loading.ts';
+
+const host = startHost(1);
+test.after(() => host.close());
+
+const table = 'size,town,y\n1.5,Oslo,a\n2,Rome,b\n4,Oslo,a\n';
+const libsvm = '1 1:2 2:1\n0 1:1\n';
+const json = '{"size":1,"y":"a"}\n{"size":2,"y":"b"}\n';
+const dated = 'day,y\n04/03/2001,a\n05/03/2001,b\n';
+const quoted = '"size,y"\n"1,a"\n"2,b"\n"3,a"\n';
+
+const cases: readonly (readonly [name: string, text: string, SamplesOptions, idle: string])[] = [
+  ['a sheet of a table', table, { sheet: '2' }, '--sheet has'],
+  [
+    'a size of images in a table',
+    table,
+    { imageSize: { width: 8, height: 8 } },
+    '--image-size has',
+  ],
+  ['the order of dates without any', table, { table: { dayFirst: false } }, '--day-first has'],
+  ['the order of dates', dated, { table: { dayFirst: false } }, ''],
+  [
+    'columns of libsvm',
+    libsvm,
+    { table: { drop: ['1'], missingValues: [9] } },
+    '--drop and --missing-values have',
+  ],
+  ['the label of libsvm', libsvm, { label: '2' }, '--label has'],
+  ['alike labels of libsvm', libsvm, { table: { joinCase: true } }, ''],
+  ['the delimiter of libsvm', libsvm, { format: 'libsvm', delimiter: ',' }, '--delimiter has'],
+  ['the form of JSON', json, { delimiter: ';', header: false }, '--delimiter and --header have'],
+  ['the form of a table', table, { delimiter: ',', header: true }, ''],
+  ['the form of a table that is written again', quoted, { delimiter: ';', header: true }, ''],
+];
+
+for (const [name, text, options, idle] of cases) {
+  test(`options without an effect are told: ${name}`, async () => {
+    const told: string[] = [];
+    const onNote = (note: { readonly text: string }) => void told.push(note.text);
+    const { warnings } = await samplesOf(host, [put(host, text)], { ...options, onNote });
+    const found = [...told, ...warnings].flatMap((own) => /(--.*) no effect/.exec(own)?.[1] ?? []);
+    assert.is(found.join(), idle);
+  });
+}
+
+test.run();
