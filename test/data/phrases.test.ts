@@ -5,9 +5,9 @@ import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { close, Lda } from '../../src/index.ts';
-import { joinPhrases } from '../../src/data/parse/phrases.ts';
 import { lastEvent, perpetuum, withFolder } from '../helpers/command.ts';
 import { prngOf } from '../helpers/lab.ts';
+import { joinPhrases } from '../../src/data/parse/cut-words.ts';
 
 test.after(() => close());
 

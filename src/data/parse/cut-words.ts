@@ -1,9 +1,12 @@
-// Words of scripts that have no blanks between them (Chinese, Japanese, Thai, Lao, Khmer, Burmese): a loader thread
-// writes blanks into runs of their letters before the kernels cut texts at blanks. Runs end at punctuation and at
-// letters of other scripts, so a text has the same words in a file, in a row and in later files.
+// Changes of texts on a loader thread, before the kernels cut them at blanks.
+//
+// Scripts without blanks between words (Chinese, Japanese, Thai, Lao, Khmer, Burmese) get blanks in runs of their
+// letters. Runs end at punctuation and at letters of other scripts, so a text has the same words in a file, in a row
+// and in later files. In phrases, the blank between two words that belong together becomes a hyphen.
 import type { Rules } from './rules.ts';
 import type { LoaderThread } from './thread.ts';
 import type { Lines } from './kernel.ts';
+import { WORD } from './word.ts';
 
 /** A note: texts have such runs. */
 export const CUT = 1 << 20;
@@ -37,6 +40,30 @@ const cutTextOfFile = (text: string) =>
     known.set(run, words);
     return words;
   });
+
+let lastPairs: { readonly text: string; readonly pairs: ReadonlySet<string> } | undefined;
+
+/** The pairs of a task; all tasks of a load have the same. */
+function pairsOf(text: string): ReadonlySet<string> {
+  if (lastPairs?.text !== text) lastPairs = { text, pairs: new Set(text.split('\n')) };
+  return lastPairs.pairs;
+}
+
+/** Joins pairs from the left on; a word is in one of them. `phrases`: `a b`, one a line. */
+export function joinPhrases(text: string, phrases: string): string {
+  const pairs = pairsOf(phrases);
+  let [joined, from, before, end] = ['', 0, '', -2];
+  for (const { 0: found, index } of text.matchAll(WORD)) {
+    const word = found.toLowerCase();
+    const isPair = index === end + 1 && text[end] === ' ' && pairs.has(`${before} ${word}`);
+    if (isPair) {
+      joined += `${text.slice(from, end)}-`;
+      from = index;
+    }
+    [before, end] = [isPair ? '' : word, index + found.length];
+  }
+  return joined + text.slice(from);
+}
 
 /** The line with some of its fields changed. */
 export function changeFields(
@@ -84,40 +111,45 @@ function mayHaveRuns({ u32, bytes, scratch }: LoaderThread, begin: number, end: 
   return false;
 }
 
-type Cut = { readonly delimiter?: number; readonly fields: readonly number[] };
+/** The fields of the lines whose texts are cut; undefined: whole lines. */
+function textFields(
+  rules: Rules,
+): { readonly by: number; readonly fields: readonly number[] } | undefined {
+  if (rules.kind === 'words') return { by: rules.delimiter, fields: [rules.field] };
+  if (rules.kind === 'table') return { by: rules.delimiter, fields: rules.cut };
+  const fields = rules.kind === 'text' ? rules.fields : undefined;
+  return fields && { by: fields.delimiter, fields: [fields.textField] };
+}
 
-/** The fields of the lines whose texts are cut; undefined: there are none. */
-function cutOf(rules: Rules): Cut | undefined {
-  if (rules.kind === 'words') return { delimiter: rules.delimiter, fields: [rules.field] };
-  if (rules.kind === 'table') {
-    return rules.cut.length === 0 ? undefined : { delimiter: rules.delimiter, fields: rules.cut };
-  }
-  if (rules.kind !== 'text' || !rules.cut) return undefined;
-  const { fields } = rules;
-  return fields === undefined
-    ? { fields: [] }
-    : { delimiter: fields.delimiter, fields: [fields.textField] };
+function cutsTexts(rules: Rules): boolean {
+  if (rules.kind === 'table') return rules.cut.length > 0;
+  return rules.kind === 'words' || (rules.kind === 'text' && rules.cut);
 }
 
 /**
- * The lines with blanks between words, behind the text that was read; the output of kernels follows.
- * Undefined where nothing is to be cut.
+ * The lines with their phrases joined and with blanks between words. Changed lines lie behind the text that was read,
+ * and the output of kernels follows.
  */
-export function cutLines(lines: Lines): Lines | undefined {
-  const { thread, task, begin, end } = lines;
-  const cut = cutOf(task.rules);
-  if (cut === undefined || !mayHaveRuns(thread, begin, end)) return undefined;
+export function withWords(lines: Lines): Lines {
+  const { thread, task, begin, end, done } = lines;
+  const phrases = task.rules.kind === 'text' ? task.rules.phrases : undefined;
+  const mayCut = cutsTexts(task.rules) && mayHaveRuns(thread, begin, end);
+  if (!mayCut && phrases === undefined) return lines;
   const { bytes, scratch, textEnd } = thread;
   const text = bytes.toString('utf8', begin - scratch, end - scratch);
-  if (text.search(RUN) < 0) return undefined;
-  const { delimiter, fields } = cut;
-  const by = String.fromCharCode(delimiter ?? 0);
-  const words =
-    delimiter === undefined
-      ? cutTextOfFile(text)
-      : text.replace(/[^\n]+/g, (line) =>
-          line.search(RUN) < 0 ? line : changeFields(line, by, fields, cutTextOfFile),
-        );
+  const hasRuns = mayCut && text.search(RUN) >= 0;
+  if (hasRuns) done.notes |= CUT;
+  else if (phrases === undefined) return lines;
+  const change = (own: string) => {
+    const joined = phrases === undefined ? own : joinPhrases(own, phrases);
+    return hasRuns ? cutTextOfFile(joined) : joined;
+  };
+  const { by, fields = [] } = textFields(task.rules) ?? {};
+  const changeLine = (line: string) => {
+    if (phrases === undefined && line.search(RUN) < 0) return line;
+    return changeFields(line, String.fromCharCode(by!), fields, change);
+  };
+  const words = by === undefined ? change(text) : text.replace(/[^\n]+/g, changeLine);
   // Kernels look at the byte before a line.
   const from = textEnd + 16;
   bytes[from - 1 - scratch] = 10;

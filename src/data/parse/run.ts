@@ -12,8 +12,6 @@ import type {
 } from '../tasks.ts';
 import { decodeImages, measureImages } from '../images/thread.ts';
 import { parseLines, violationAt } from './chunk.ts';
-import { CUT, cutLines } from './cut-words.ts';
-import { joinLines } from './phrases.ts';
 import { profilePiece, profileLines } from './profile.ts';
 import { openKnown, countWords, encodeLines } from './table.ts';
 import { code } from './codes.ts';
@@ -29,12 +27,10 @@ import type { Lines, Progress } from './kernel.ts';
 import { noteOddities } from '../open/oddities.ts';
 import { mergePairs } from '../pairs.ts';
 import { runSteps } from './in-file.ts';
+import { withWords } from './cut-words.ts';
 
-function parseAll(given: Lines): void {
-  const { rules } = given.task;
-  if (rules.kind === 'text') joinLines(given, rules);
-  const lines = cutLines(given) ?? given;
-  if (lines !== given) lines.done.notes |= CUT;
+function parseAll(lines: Lines): void {
+  const { rules } = lines.task;
   if (rules.kind === 'table') encodeLines(lines, rules);
   else if (rules.kind === 'words') countWords(lines, rules);
   else if (rules.kind === 'profile') profileLines(lines, rules);
@@ -54,7 +50,7 @@ function parse(thread: LoaderThread, task: ParseTask): ParseResult {
       const { begin, end, tooLong } = read;
       noteOddities(thread, task, begin, end);
       if (isCancelled(source.control)) done.violation = violationAt(done, code.stopped);
-      else if (begin < end) parseAll({ thread, task, begin, end, done });
+      else if (begin < end) parseAll(withWords({ thread, task, begin, end, done }));
       if (!tooLong) continue;
       done.violation ??= violationAt(done, code.longLine, `${limits.lineBytesMax} bytes and more`);
     }
