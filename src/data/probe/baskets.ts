@@ -3,12 +3,12 @@
 //   pot,seeds,spade         a line has the items      order,items
 //   whisk,ladle                                       17,"pot, seeds, spade"       a cell has them
 import { choicesIn } from '../cells/pieces.ts';
-import { kindOf, splitCells, type Rows } from './cells.ts';
+import { kindOf, splitCells, cellsAt, type Rows } from './cells.ts';
 import { usualCells } from './delimiter.ts';
 import type { Dialect } from './dialect.ts';
 import type { HeadLine } from './head.ts';
 import { candidates } from './roles.ts';
-import { countsOf, upTo } from '../lists.ts';
+import { countsOf, upTo, groupsOf } from '../lists.ts';
 import type { Layer } from './layout.ts';
 
 /** Lines or cells with the items of a purchase. */
@@ -44,11 +44,11 @@ function areNumbered(cells: readonly string[]): boolean {
 
 /** The columns of each text that occurs several times. */
 function placesOf(rows: Rows): readonly ReadonlySet<number>[] {
-  const places = new Map<string, number[]>();
-  for (const cells of rows) {
-    for (const [at, cell] of cells.entries()) places.set(cell, [...(places.get(cell) ?? []), at]);
-  }
-  return [...places.values()].filter(({ length }) => length > 1).map((all) => new Set(all));
+  const cells = rows.flatMap((row) => [...row.entries()]);
+  const places = [...groupsOf(cells, ([, text]) => text).values()].filter(
+    ({ length }) => length > 1,
+  );
+  return places.map((all) => new Set(all.map(([at]) => at)));
 }
 
 /** First column with items: the number of items, or an id of the basket, may stand before them. */
@@ -88,7 +88,7 @@ function betweenOf(cells: readonly string[]): string | undefined {
 }
 
 function cellBaskets({ names, rows, first, columns }: Dialect): Baskets | undefined {
-  const cellsOf = (column: number) => rows.map((row) => row[column] ?? '').filter(Boolean);
+  const cellsOf = (column: number) => cellsAt(rows, column).filter(Boolean);
   const isRating = (column: number) => cellsOf(column).every((cell) => kindOf(cell) === 'number');
   if (first === undefined || candidates('rating', names).best.some(isRating)) return undefined;
   const { best: named } = candidates('item', names);

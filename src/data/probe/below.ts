@@ -8,7 +8,7 @@
 //
 //   month;sold                another table: names behind an empty line, where the rows above have numbers
 //   1;17
-import { kindOf, splitCells } from './cells.ts';
+import { kindOf, splitCells, isAmount, isFilled } from './cells.ts';
 import type { HeadLine } from './head.ts';
 import type { Dialect } from './dialect.ts';
 
@@ -45,8 +45,6 @@ function rowOf(line: HeadLine, delimiter: string): Row {
   };
 }
 
-const isFilled = (cell: string) => kindOf(cell) !== 'missing';
-const isNumeric = (cell: string) => kindOf(cell) === 'number' || kindOf(cell) === 'dressed';
 const isBlank = ({ line }: Row) => !/[^\s",;|]/.test(line.text);
 const shown = ({ line }: Row) => `"${line.text.trim().slice(0, 40)}"`;
 
@@ -62,7 +60,7 @@ function hasNames({ cells }: Row, above: readonly Row[]): boolean {
   if (cells.some(isKnown)) return false;
   return cells.some((cell, column) => {
     const numbers = above.map((row) => row.cells[column] ?? '').filter(isFilled);
-    return isFilled(cell) && numbers.length > 0 && numbers.every(isNumeric);
+    return isFilled(cell) && numbers.length > 0 && numbers.every(isAmount);
   });
 }
 
@@ -88,7 +86,7 @@ function sumsUp(rows: readonly Pick<Row, 'cells'>[], at: number, word: RegExp): 
   if (column < 0 || rows.slice(0, at).some((row) => row.cells[column] === cells[column]))
     return false;
   const others = cells.filter((cell, other) => other !== column && isFilled(cell));
-  return cells.slice(column + 1).some(isFilled) && others.every(isNumeric);
+  return cells.slice(column + 1).some(isFilled) && others.every(isAmount);
 }
 
 /** The rows above the totals at the end of a table. */

@@ -4,6 +4,7 @@ import { amountIn } from '../cells/amounts.ts';
 import { PLAIN } from '../cells/numbers.ts';
 import { western } from '../cells/western.ts';
 import { isMissing } from '../missing.ts';
+import { upTo } from '../lists.ts';
 
 /** 1.234,5 · 1 234,5 · $1,234.50 · 12 % */
 const DRESSED =
@@ -33,9 +34,19 @@ export const isQuestion = (name: string, below: readonly string[]): boolean =>
 
 export type Rows = readonly (readonly string[])[];
 
-/** The cells of each column; rows may lack the last ones. */
+/** The cells of a column; rows may lack the last ones. */
+export const cellsAt = (rows: Rows, column: number): string[] =>
+  rows.map((row) => row[column] ?? '');
 export const columnsOf = (rows: Rows, columns: number): Rows =>
-  Array.from({ length: columns }, (_, column) => rows.map((row) => row[column] ?? ''));
+  upTo(columns).map((at) => cellsAt(rows, at));
+
+/** The cells of a column that are not missing. */
+export const filledAt = (rows: Rows, column: number): string[] =>
+  cellsAt(rows, column).filter(isFilled);
+export const isFilled = (cell: string): boolean => !isMissing(cell);
+
+/** True for a number, however it is written. */
+export const isAmount = (cell: string): boolean => /^(number|dressed)$/.test(kindOf(cell));
 
 export type CellKind = 'number' | 'dressed' | 'date' | 'missing' | 'text';
 

@@ -8,7 +8,7 @@
 //   ;€;pieces                   units
 //   tea;3,20;17                 rows
 import { SystemError } from '../../base/errors.ts';
-import { kindOf, splitCells } from './cells.ts';
+import { kindOf, splitCells, isFilled } from './cells.ts';
 import { findDelimiter, usualCells, type Known } from './delimiter.ts';
 import type { HeadLine } from './head.ts';
 import { findNames, isRule, judgeHeader, linesAbout, namesBeside, type Split } from './names.ts';
@@ -83,12 +83,9 @@ function titlesOfOne(rows: readonly Split[]): number {
 /** Finds the first row of the table, and names that stand above it with one cell fewer. */
 function findBegin(rows: readonly Split[], usual: number) {
   // R writes no name above the names of the rows, and spreadsheets pad titles with empty cells.
-  const isFilled = ({ cells }: Split) =>
-    usual < 3 || cells.filter((cell) => kindOf(cell) !== 'missing').length > 1;
-  const found = rows.findIndex(
-    (row, i) =>
-      (row.cells.length >= usual && isFilled(row)) || (i === rows.length - 1 && usual === 0),
-  );
+  const isRow = ({ cells }: Split) =>
+    cells.length >= usual && (usual < 3 || cells.filter(isFilled).length > 1);
+  const found = rows.findIndex(isRow);
   const begin = usual === 1 ? titlesOfOne(rows) : Math.max(found, 0);
   const above = rows[begin - 1];
   const table = rows.slice(begin);
@@ -131,9 +128,8 @@ export function readDialect(all: readonly HeadLine[], known: Known): Dialect {
   const texts = lines.map(({ text }) => text);
   const delimiter = known.delimiter ?? said ?? findDelimiter(texts, known);
   const rows = split(lines, delimiter);
-  const { cells: usual } = usualCells(
-    (rows.length > 2 ? rows.slice(1) : rows).map(({ cells }) => cells),
-  );
+  const cut = rows.map(({ cells }) => cells);
+  const { cells: usual } = usualCells(cut.length > 2 ? cut.slice(1) : cut);
   const { titles, table, beside } = findBegin(rows, usual);
   if (titles > 0) {
     const what = titles === 1 ? 'line 1 is' : `${titles} lines are`;
@@ -163,14 +159,6 @@ export function readDialect(all: readonly HeadLine[], known: Known): Dialect {
   }
   // Empty cells behind the last name are a delimiter at the line's end.
   const columns = Math.max(usual, names.length);
-  return {
-    delimiter,
-    columns,
-    names,
-    doubts,
-    comment: sign,
-    first: table[skip]?.line,
-    lines: table,
-    rows: cells.slice(skip),
-  };
+  const body = { first: table[skip]?.line, lines: table, rows: cells.slice(skip) };
+  return { delimiter, columns, names, doubts, comment: sign, ...body };
 }

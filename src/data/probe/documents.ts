@@ -1,12 +1,12 @@
 // Documents in a table: a column has the texts, or every column is a word and has its counts.
 import type { CsvShape } from './shapes.ts';
 import type { ProbeTask } from '../tasks.ts';
-import { isNumber } from './cells.ts';
+import { isNumber, cellsAt } from './cells.ts';
 import { QUOTED } from './delimiter.ts';
 import { csvShape } from './csv.ts';
 import { readDialect } from './dialect.ts';
 import { tableLines, type Head } from './head.ts';
-import { where } from '../lists.ts';
+import { where, sumOf } from '../lists.ts';
 
 /** Usual names of the column of texts. If a table has several such columns, the first one counts. */
 export const textNames = [
@@ -70,21 +70,19 @@ function tableOf(head: Head, task: ProbeTask) {
 
 type Table = NonNullable<ReturnType<typeof tableOf>>;
 
-const column = ({ rows }: Table, field: number) => rows.map((row) => row[field] ?? '');
-
 function meanWords(cells: readonly string[]): number {
-  return cells.reduce((sum, cell) => sum + cell.split(/\s+/).length, 0) / Math.max(1, cells.length);
+  return sumOf(cells, (cell) => cell.split(/\s+/).length) / Math.max(1, cells.length);
 }
 
 function longestOf(table: Table): number {
-  const lengths = table.names.map((_, field) => column(table, field).join('').length);
+  const lengths = table.names.map((_, field) => cellsAt(table.rows, field).join('').length);
   return lengths.indexOf(Math.max(...lengths));
 }
 
 /** Finds a table whose columns are counts, but for at most two: names of documents, and labels. */
 function countColumns(table: Table) {
   const { names } = table;
-  const texts = where(names, (_, field) => !column(table, field).every(isCount));
+  const texts = where(names, (_, field) => !cellsAt(table.rows, field).every(isCount));
   if (texts.length > 2 || names.length - texts.length < 2) return undefined;
   const name = texts.includes(0) || NUMBERS.test(names[0] ?? '') ? 0 : -1;
   const [label = -1, more] = texts.filter((field) => field !== name);
@@ -106,7 +104,7 @@ export function documentsEvidence(head: Head, task: ProbeTask): string | undefin
   if (!isEven) return undefined;
   if (hasName(names, textNames)) return 'its first line names a column of texts';
   if (countColumns(table) !== undefined) return 'its columns are words with their counts';
-  const isText = meanWords(column(table, longestOf(table))) >= TEXT_WORDS;
+  const isText = meanWords(cellsAt(table.rows, longestOf(table))) >= TEXT_WORDS;
   const isTable =
     task.delimiter !== undefined ||
     delimiter === '\t' ||

@@ -8,10 +8,11 @@
 import { SystemError } from '../../base/errors.ts';
 import { roleOf } from '../open/parts.ts';
 import { isTotalName, SUBTOTAL } from './below.ts';
-import { isNumber, isText, kindOf, splitCells, type Rows } from './cells.ts';
+import { isNumber, isText, splitCells, filledAt, type Rows } from './cells.ts';
 import type { Dialect } from './dialect.ts';
 import type { ProbeTask } from '../tasks.ts';
 import { sumOf, upTo } from '../lists.ts';
+import { isMissing } from '../missing.ts';
 
 type Write = (cells: readonly (string | undefined)[]) => void;
 
@@ -46,14 +47,10 @@ export function numbersIn(cell: string): readonly string[] {
   return numbers.every(isNumber) ? numbers : [];
 }
 
-const isMissing = (cell: string) => kindOf(cell) === 'missing';
-const cellsOf = (rows: Rows, column: number) =>
-  rows.map((row) => row[column] ?? '').filter((cell) => !isMissing(cell));
-
 /** The first column whose cells all have the same number of numbers; a few cells may be missing. */
 function findLists(rows: Rows): { column: number; count: number } | undefined {
   for (const column of rows[0]?.keys() ?? []) {
-    const cells = cellsOf(rows, column);
+    const cells = filledAt(rows, column);
     const [first = ''] = cells;
     const count = first.length < 2 * countMin - 1 ? 0 : numbersIn(first).length;
     if (count < countMin || 2 * cells.length < rows.length) continue;
@@ -65,7 +62,7 @@ function findLists(rows: Rows): { column: number; count: number } | undefined {
 /** The column that says which part of the data set a row is in: Training, PublicTest; −1: none does. */
 const partsColumn = (rows: Rows): number =>
   (rows[0] ?? []).findIndex((_, column) => {
-    const cells = cellsOf(rows, column);
+    const cells = filledAt(rows, column);
     return cells.length > 0 && cells.every((cell) => roleOf(cell) !== undefined);
   });
 

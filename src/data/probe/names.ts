@@ -4,7 +4,17 @@
 //   q1,q2,q1,q2        names
 //   kg,kg,kg,kg        units
 //   1.5,2,2.5,3        rows
-import { isMoment, isNumber, isQuestion, isText, kindOf, type Rows } from './cells.ts';
+import {
+  isMoment,
+  isQuestion,
+  isText,
+  kindOf,
+  cellsAt,
+  filledAt,
+  isAmount,
+  isFilled,
+  type Rows,
+} from './cells.ts';
 import type { Known } from './delimiter.ts';
 import type { HeadLine } from './head.ts';
 import { someOf } from '../lists.ts';
@@ -21,7 +31,6 @@ function countsUp(cells: readonly string[]): boolean {
 
 type Judged = { readonly header: boolean; readonly doubt?: string };
 
-const isNumberLike = (cell: string) => isNumber(cell) || kindOf(cell) === 'dressed';
 const isDate = (cell: string) => kindOf(cell) === 'date';
 /** 4. März 2021 and 14:30 */
 const isWrittenMoment = (cell: string) => isText(cell) && isMoment(cell);
@@ -46,10 +55,15 @@ function periodColumns([first = [], ...body]: Rows): ReadonlySet<number> {
   const years = yearColumns(first);
   if (years.length > 0 && !body.every((row) => yearColumns(row).length > 0)) return new Set(years);
   const dates = [...first.keys()].filter((column) => {
-    const below = body.map((row) => row[column] ?? '');
-    return kindOf(first[column]!) === 'date' && below.some(isNumberLike) && !below.some(isDate);
+    const below = cellsAt(body, column);
+    return kindOf(first[column]!) === 'date' && below.some(isAmount) && !below.some(isDate);
   });
   return new Set(dates.length >= PERIODS ? dates : []);
+}
+
+function takenForNames(shown: string, what = 'names'): Judged {
+  const doubt = `the first line (${shown}) is taken for ${what}; --no-header makes it a row`;
+  return { header: true, doubt };
 }
 
 /** Judges whether the first text of a column is its name: a single word, written in another way than most texts below. */
@@ -61,10 +75,7 @@ function judgeText(name: string, below: readonly string[]): Judged {
     const doubt = `the first line (${name.slice(0, 40)}) is read as a row`;
     return { header: false, doubt: `${doubt}; --header takes it for the name` };
   }
-  return {
-    header: true,
-    doubt: `the first line (${name}) is taken for a name; --no-header makes it a row`,
-  };
+  return takenForNames(name, 'a name');
 }
 
 /**
@@ -80,8 +91,7 @@ export function judgeHeader(rows: Rows, names: readonly string[] = [], isUnnamed
   }
   if (body.length === 0) return { header: !isUnnamed && first.every(isText) };
   if (countsUp(first) && !body.every(countsUp)) {
-    const doubt = `the first line (${first.slice(0, 4).join(', ')}, …) is taken for names`;
-    return { header: true, doubt: `${doubt}; --no-header makes it a row` };
+    return takenForNames(`${first.slice(0, 4).join(', ')}, …`);
   }
   const periods = periodColumns(rows);
   let texts = 0;
@@ -89,12 +99,12 @@ export function judgeHeader(rows: Rows, names: readonly string[] = [], isUnnamed
   let named = periods.size;
   let maybe = 0;
   for (const [column, cell] of first.entries()) {
-    const below = body.map((row) => row[column] ?? '').filter((text) => kindOf(text) !== 'missing');
+    const below = filledAt(body, column);
     if (below.length === 0 || periods.has(column)) continue;
     const plain = below.filter((text) => !isText(text)).length;
     const hasMoments = below.filter(isWrittenMoment).length > 0.6 * below.length;
     if (!isText(cell) || (hasMoments && isWrittenMoment(cell))) {
-      if (cell !== '' && kindOf(cell) !== 'missing') values++;
+      if (isFilled(cell)) values++;
       continue;
     }
     texts++;
@@ -117,8 +127,7 @@ export function judgeHeader(rows: Rows, names: readonly string[] = [], isUnnamed
   // The column that names the rows may have no name itself.
   const filled = name === '' ? used.slice(1) : used;
   if (distinct(filled) < filled.length || texts !== filled.length) return { header: false };
-  const doubt = `the first line (${first.slice(0, 4).join(', ')}${first.length > 4 ? ', …' : ''})`;
-  return { header: true, doubt: `${doubt} is taken for names; --no-header makes it a row` };
+  return takenForNames(someOf(first, 4));
 }
 
 /**
@@ -130,11 +139,11 @@ function textsOver(row: readonly string[], behind: Rows, isName = isText): numbe
   let numeric = 0;
   let texts = 0;
   for (const [column, cell] of row.entries()) {
-    const below = behind.map((cells) => cells[column] ?? '');
-    if (below.some(isText) || !below.some(isNumberLike)) continue;
+    const below = cellsAt(behind, column);
+    if (below.some(isText) || !below.some(isAmount)) continue;
     numeric++;
     if (isName(cell) && !below.includes(cell)) texts++;
-    else if (kindOf(cell) !== 'missing') return 0;
+    else if (isFilled(cell)) return 0;
   }
   return 2 * texts >= numeric ? texts : 0;
 }
@@ -143,7 +152,7 @@ function textsOver(row: readonly string[], behind: Rows, isName = isText): numbe
 function areUnits(row: readonly string[], behind: Rows): boolean {
   const texts = textsOver(row, behind);
   // One text in a row of values is a value: `Bob,unknown`.
-  const others = row.filter((cell) => kindOf(cell) !== 'missing').length - texts;
+  const others = row.filter(isFilled).length - texts;
   return texts > (others > 0 ? 1 : 0);
 }
 
@@ -201,9 +210,7 @@ export function namesBeside(above: Split, table: readonly Split[], columns: numb
   const counts = table.every(({ cells }, i) => cells[0] === String(i + 1));
   if (columns === 2)
     return counts || table.every(({ line }) => line.text.trimStart().startsWith('"'));
-  return (
-    counts || next.cells.slice(1).some((cell) => isNumberLike(cell) || kindOf(cell) === 'date')
-  );
+  return counts || next.cells.slice(1).some((cell) => isAmount(cell) || isDate(cell));
 }
 
 /** The names above `rows`, and how many of these have them. `others`: names from a comment above them. */

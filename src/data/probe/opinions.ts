@@ -1,7 +1,7 @@
 // Ratings in words, like and dislike, and codes for "not rated": what texts of a rating column mean.
 import { truthValues } from '../../base/truths.ts';
 import { spellingsOf } from '../table/codes.ts';
-import { kindOf } from './cells.ts';
+import { kindOf, isFilled } from './cells.ts';
 import type { Mark } from './shapes.ts';
 import { upTo } from '../lists.ts';
 
@@ -45,9 +45,7 @@ const opinions: ReadonlyMap<string, number> = new Map([
 
 /** True of opinions in words, of two kinds at least: `like` and `dislike`. */
 export function areOpinions(cells: readonly string[]): boolean {
-  const values = cells
-    .filter((cell) => kindOf(cell) !== 'missing')
-    .map((cell) => opinions.get(cell));
+  const values = cells.filter(isFilled).map((cell) => opinions.get(cell));
   return !values.includes(undefined) && new Set(values).size > 1;
 }
 

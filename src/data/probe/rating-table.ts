@@ -4,7 +4,7 @@
 //   user,Dune,Emma,Ulysses          item,user,rating…
 //   ann,5,,1
 import { SystemError } from '../../base/errors.ts';
-import { isMoment, kindOf, type Rows } from './cells.ts';
+import { isMoment, kindOf, cellsAt, isAmount, isFilled, type Rows } from './cells.ts';
 import type { Dialect } from './dialect.ts';
 import type { Head } from './head.ts';
 import { candidates, isVisit, timesFrom } from './roles.ts';
@@ -23,7 +23,7 @@ const namelessMost = 1000;
 /** Codes of "not rated" among small numbers: Jester's jokes have 99. */
 const codes = ['99', '999', '-99', '-999', '-1'];
 
-const isRating = (cell: string) => /^(number|dressed|missing)$/.test(kindOf(cell));
+const isRating = (cell: string) => isAmount(cell) || !isFilled(cell);
 
 /** The first line has names, though its items may be numbers: `name,1,2,3`. */
 export function beginsTable([first = [], ...rows]: Rows): boolean {
@@ -120,9 +120,8 @@ function unpivot(
       if (isTotalName(id)) return;
       for (let column = from; column < end; column++) {
         const [cell = '', item = ''] = [cells[column], names[column]];
-        const kind = kindOf(cell);
-        if (kind === 'missing' || isUnknown(cell)) continue;
-        if (kind === 'number' || kind === 'dressed') {
+        if (!isFilled(cell) || isUnknown(cell)) continue;
+        if (isAmount(cell)) {
           ratings += 1;
           write(side === 'user' ? [id, item, cell] : [item, id, cell]);
           continue;
@@ -155,16 +154,11 @@ export function ratingsPivot(
   if (!isNamed && width < namelessMin) return undefined;
   const side = isNamed ? sideOf(names) : 'user';
   if (side === undefined || !areRatings(rows, isNamed ? timesFrom : namelessMost)) return undefined;
-  const ids = rows.map(([id = '']) => id);
+  const ids = cellsAt(rows, 0);
   // Jester's first column counts the ratings of its row, where other tables have the user's id.
+  const isRated = (cell: string) => isFilled(cell) && cell !== '99';
   const isCount =
-    !isNamed &&
-    ids.every((id, i) => {
-      const own = rows[i]?.slice(1) ?? [];
-      return (
-        Number(id) === own.filter((cell) => kindOf(cell) !== 'missing' && cell !== '99').length
-      );
-    });
+    !isNamed && rows.every(([id = '', ...own]) => Number(id) === own.filter(isRated).length);
   const areIds = !isCount && new Set(ids).size === ids.length && !ids.includes('');
   const isFirst = isNamed && candidates(side, names).best.includes(0);
   const from = areIds || isFirst || isCount ? 1 : 0;

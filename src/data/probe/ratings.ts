@@ -9,7 +9,7 @@ import { readDialect, type Dialect } from './dialect.ts';
 import { dataError, headLines, beginOf, withoutLines, type Head, type HeadLine } from './head.ts';
 import { findBaskets } from './baskets.ts';
 import { heldIn } from './layout.ts';
-import { splitCells } from './cells.ts';
+import { splitCells, cellsAt } from './cells.ts';
 import { marksOf, unratedDoubts } from './opinions.ts';
 import { beginsTable, ratingsPivot } from './rating-table.ts';
 import { findRoles, hasRoles, isCountName, timeOf } from './roles.ts';
@@ -55,8 +55,7 @@ function dialectOf(lines: readonly HeadLine[], known: Known): Dialect {
   if (beginsTable([names, ...rows])) return dialect;
   // 1,2,3 is a rating and `alice,Dune` a pair; names stand above numbers.
   const overNumbers = names.some(
-    (name, column) =>
-      name !== '' && !isNumeric(name) && rows.some((row) => isNumeric(row[column] ?? '')),
+    (name, at) => name !== '' && !isNumeric(name) && cellsAt(rows, at).some(isNumeric),
   );
   return overNumbers ? dialect : readDialect(lines, { ...known, header: false });
 }
@@ -153,7 +152,7 @@ function lineShape(head: Head, read: Read, task: ProbeTask): RatingsShape {
   const table = { path: head.path, line, columns: fields, names, rows };
   const learnt = Object.entries(usual).filter(([, name]) => names.includes(name));
   const { columns, notes } = findRoles(table, roles, usual);
-  const ratings = columns.rating < 0 ? [] : rows.map((row) => row[columns.rating] ?? '');
+  const ratings = columns.rating < 0 ? [] : cellsAt(rows, columns.rating);
   const marks = marksOf(ratings, unknown ?? []);
   const doubt = unknown !== undefined || task.counts ? [] : unratedDoubts(ratings);
   const rating = names[columns.rating] ?? '';

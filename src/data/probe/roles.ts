@@ -4,9 +4,9 @@ import { SystemError } from '../../base/errors.ts';
 import type { RatingNames } from '../dataset.ts';
 import { quoted, errorAt } from '../parse/codes.ts';
 import type { RatingColumns } from './shapes.ts';
-import { kindOf } from './cells.ts';
 import { areOpinions, marksOf } from './opinions.ts';
 import { someOf, upTo, where } from '../lists.ts';
+import { cellsAt, filledAt, isAmount } from './cells.ts';
 
 type Role = keyof RatingColumns;
 
@@ -149,10 +149,10 @@ function asked(head: TableHead, role: Role, wanted: string): number {
   throw new SystemError('ERR_CONFIG', `${rule}, got ${quoted(wanted)}\n${path}: ${known}`);
 }
 
-const isNumeric = ({ rows }: TableHead, column: number) => {
-  const cells = rows.map((row) => row[column] ?? '').filter((cell) => kindOf(cell) !== 'missing');
-  return cells.length > 0 && cells.every((cell) => /^(number|dressed)$/.test(kindOf(cell)));
-};
+function isNumeric({ rows }: TableHead, column: number): boolean {
+  const cells = filledAt(rows, column);
+  return cells.length > 0 && cells.every(isAmount);
+}
 
 /** Columns that are neither user, item nor rating in any place. */
 const beside = new RegExp(
@@ -167,10 +167,10 @@ function ratingsAmong(head: TableHead, open: readonly number[]): readonly number
   const numeric = open.filter((column) => isNumeric(head, column));
   if (numeric.length > 0) return numeric;
   if (open.some((column) => rows.some((row) => /\d/.test(row[column] ?? '')))) return open;
-  const opinions = where(names, (name, column) => {
-    const isOpinion = areOpinions(rows.map((row) => row[column] ?? ''));
-    return isOpinion && !states.test(plain(name));
-  });
+  const opinions = where(
+    names,
+    (name, at) => areOpinions(cellsAt(rows, at)) && !states.test(plain(name)),
+  );
   return opinions.length === 1 ? opinions : open;
 }
 
@@ -241,7 +241,7 @@ export function timeOf({ names, columns, rows }: TableHead, roles: RatingColumns
 
 /** True for a column that may have ratings: numbers that are no times, or ratings in words and signs. */
 function mayRate(head: TableHead, column: number): boolean {
-  const cells = head.rows.map((row) => row[column] ?? '');
+  const cells = cellsAt(head.rows, column);
   return isNumeric(head, column)
     ? cells.every((cell) => !(Number(cell) >= timesFrom))
     : marksOf(cells, []).length > 0;
