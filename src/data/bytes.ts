@@ -13,21 +13,24 @@ export type Bytes = {
   close(): void;
 };
 
+/** Fills `into` from byte `at` of an open file on. Returns the number of bytes, which is smaller at its end. */
+export function readInto(file: number, into: Uint8Array, at: number): number {
+  let done = 0;
+  for (let got = -1; got !== 0 && done < into.length; done += got) {
+    got = readSync(file, into, done, into.length - done, at + done);
+  }
+  return done;
+}
+
 export function openBytes(source: ByteSource): Bytes {
   const text = new Uint8Array(typeof source === 'string' ? new ArrayBuffer(0) : source);
   const file = typeof source === 'string' ? openSync(source, 'r') : undefined;
   const size = file === undefined ? text.length : fstatSync(file).size;
   const copy = (into: Uint8Array, at: number): number => {
-    if (file === undefined) {
-      const piece = text.subarray(at, at + into.length);
-      into.set(piece);
-      return piece.length;
-    }
-    let done = 0;
-    for (let got = -1; got !== 0 && done < into.length; done += got) {
-      got = readSync(file, into, done, into.length - done, at + done);
-    }
-    return done;
+    if (file !== undefined) return readInto(file, into, at);
+    const piece = text.subarray(at, at + into.length);
+    into.set(piece);
+    return piece.length;
   };
   const read = (at: number, length: number) => {
     const bytes = Buffer.alloc(Math.max(0, Math.min(length, size - at)));

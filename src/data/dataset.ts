@@ -193,15 +193,8 @@ export const plainSamples = {
 
 /** Files that only the program itself reads. */
 export function unreadFiles(files: readonly string[]): Samples {
-  return {
-    ...plainSamples,
-    labels: 'none',
-    storage: 'f32',
-    rows: 0,
-    columns: 0,
-    blocks: [],
-    files,
-  };
+  const none = { rows: 0, columns: 0, blocks: [] };
+  return { ...plainSamples, labels: 'none', storage: 'f32', ...none, files };
 }
 
 /** user: count × i32, item: count × i32, both 0-based; value: count × f32. */

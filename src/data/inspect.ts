@@ -1,9 +1,8 @@
 // Reports how a file is read, before a training: format, separators, names, and the use of each column.
 import { SystemError } from '../base/errors.ts';
 import { dayText } from '../base/day-text.ts';
-import { alikeText } from './load/alike-labels.ts';
 import { probeFiles, parseFiles } from './load/files.ts';
-import { withSession, type Host, type Session, type Watch } from './load/session.ts';
+import { withSession, type Host, type Session } from './load/session.ts';
 import { imagesNamed, samplesIn, withTexts } from './load-samples.ts';
 import { plainRange, distinctNumbers, type ColumnFacts } from './table/facts.ts';
 import type { Judgement } from './table/judge.ts';
@@ -19,6 +18,7 @@ import { hasIntegers, present } from './table/numbers.ts';
 import { labelDoubt } from './table/default-label.ts';
 import { cellDoubts, tallied, type Tallied } from './table/doubts.ts';
 import { planRows } from './table/load.ts';
+import { alikeText } from './load/classes.ts';
 
 export type InspectedColumn = {
   readonly name: string;
@@ -234,13 +234,12 @@ async function inspectSamples(session: Session, path: string, options: SamplesOp
   const samples = await samplesIn(session, [path], options);
   const { rows, columns, nonzeros, classes, base, image } = samples;
   const some = someOf(classes, 8);
+  const sizes = [
+    `${columns} columns, the first is number ${base}`,
+    `${nonzeros} entries, ${(nonzeros / rows).toFixed(1)} a row`,
+  ];
   const facts = [
-    ...(image !== undefined
-      ? []
-      : [
-          `${columns} columns, the first is number ${base}`,
-          `${nonzeros} entries, ${(nonzeros / rows).toFixed(1)} a row`,
-        ]),
+    ...(image ? [] : sizes),
     `${classes.length} labels: ${some}`,
     ...(samples.notes ?? []),
   ];
@@ -250,34 +249,25 @@ async function inspectSamples(session: Session, path: string, options: SamplesOp
 /** Reads a file like samples. @throws ERR_DATA, ERR_CONFIG as loading does. */
 export function inspectFile(
   path: string,
-  options: SamplesOptions & Watch,
+  options: SamplesOptions,
   host: Host,
 ): Promise<Inspection> {
-  const { format, delimiter, header } = options;
+  const { format: asked, delimiter, header } = options;
   return withSession(host, options, async (session) => {
-    const [probe] = await probeFiles(session, [path], {
-      purpose: 'samples',
-      format,
-      delimiter,
-      header,
-    });
+    const ask = { purpose: 'samples', format: asked, delimiter, header } as const;
+    const [probe] = await probeFiles(session, [path], ask);
     if (probe.format === 'idx' || probe.format === 'mtx') {
       const rule = `${path} is ${probe.format}: its data and its labels are two files`;
       throw new SystemError('ERR_DATA', `${rule}; perpetuum train reads them together`);
     }
     const named = probe.format === 'csv' && (await imagesNamed(session, [path], options));
-    if (named) {
-      const found = await inspectSamples(session, path, options);
-      return { path, format: 'images', was: [...session.texts.of(path).was], ...found };
-    }
+    const format = named ? 'images' : probe.format;
+    // Inspecting an image needs no class.
+    const unlabelled = probe.format === 'images' && { labels: 'none' as const };
     const found =
-      probe.format === 'csv'
+      format === 'csv'
         ? await inspectTable(session, probe, withTexts(options, probe))
-        : await inspectSamples(session, path, {
-            ...options,
-            // Inspecting an image needs no class.
-            ...(probe.format === 'images' && { labels: 'none' as const }),
-          });
-    return { path, format: probe.format, was: [...session.texts.of(path).was], ...found };
+        : await inspectSamples(session, path, { ...options, ...unlabelled });
+    return { path, format, was: [...session.texts.of(path).was], ...found };
   });
 }

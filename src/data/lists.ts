@@ -58,3 +58,9 @@ export function filledWith(arena: Arena, count: number, value: number): number {
   arena.i32.fill(value, at / 4, at / 4 + count);
   return at;
 }
+
+/** The results of some works, once all have ended. @throws the error of the first in their order that has one */
+export async function inOrder<T>(works: readonly Promise<T>[]): Promise<T[]> {
+  await Promise.allSettled(works);
+  return Promise.all(works);
+}

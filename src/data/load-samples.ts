@@ -3,7 +3,6 @@
 //   main thread: probe ──> tasks by chunk ──> merge labels, base, storage ──> steps over the blocks
 //   pool:        head      parse kernels                                      renumber, widen
 import { attempt } from '../base/attempt.ts';
-import { unreachable } from '../base/assert.ts';
 import { SystemError } from '../base/errors.ts';
 import { headOf } from './bytes.ts';
 import { listedImages, type ListedImage } from './images/table.ts';
@@ -107,6 +106,14 @@ function tellOthers(session: Session, { path, format }: Probe, options: SamplesO
   if (format !== 'images') tellIdle(session, path, { imageSize }, `this is ${format}`);
 }
 
+/** The loader of each other format. Its code is loaded with the first file that needs it. */
+const loaders = {
+  libsvm: async () => (await import('./load/text-samples.ts')).loadLibsvm,
+  csv: async () => (await import('./table/csv.ts')).loadCsv,
+  mtx: async () => (await import('./load/mtx-samples.ts')).loadMtx,
+  idx: async () => (await import('./load/idx-samples.ts')).loadIdx,
+};
+
 const loadImages = async (...given: Parameters<typeof import('./images/load.ts').loadImages>) =>
   (await import('./images/load.ts')).loadImages(...given);
 
@@ -153,27 +160,9 @@ async function readSamples(
   checkGroup(first, options);
   checkHousing(first, first.format, options);
   tellOthers(session, first, options);
-  switch (first.format) {
-    case 'libsvm':
-      return (await import('./load/text-samples.ts')).loadLibsvm(session, probes, options);
-    case 'csv': {
-      const { loadCsv } = await import('./table/csv.ts');
-      return loadCsv(session, probes, withTexts(options, first));
-    }
-    case 'mtx':
-      return (await import('./load/mtx-samples.ts')).loadMtx(session, probes, options);
-    case 'idx':
-      return (await import('./load/idx-samples.ts')).loadIdx(session, probes, options);
-    case 'images':
-      return loadImages(session, paths, options);
-    case 'ratings':
-    case 'bow':
-    case 'lda-c':
-    case 'text':
-      throw new SystemError('ERR_CONFIG', `format: ${first.format} has no samples`);
-    default:
-      return unreachable(first.format);
-  }
+  if (first.format === 'images') return loadImages(session, paths, options);
+  const load = await loaders[first.format as keyof typeof loaders]();
+  return load(session, probes, withTexts(options, first));
 }
 
 /**

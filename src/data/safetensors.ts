@@ -4,9 +4,10 @@
 //
 // Written in the order given, keys sorted inside an entry, so equal tensors make equal bytes.
 import { createHash } from 'node:crypto';
-import { closeSync, openSync, readSync, statSync } from 'node:fs';
+import { closeSync, openSync, statSync } from 'node:fs';
 import { SystemError } from '../base/errors.ts';
 import { broken, readHeader, tensorTypes, type NamedTensor, type TensorType } from './tensors.ts';
+import { readInto } from './bytes.ts';
 
 export function typeOf({ values }: NamedTensor): TensorType {
   if (values instanceof Uint8Array) return 'U8';
@@ -110,15 +111,11 @@ export function closeFile(file: OpenFile): void {
 /** Reads `bytes` bytes, or fewer at the end of the file. */
 export function readAt({ path, fd }: OpenFile, at: number, bytes: number): Uint8Array<ArrayBuffer> {
   const whole = new Uint8Array(bytes);
-  let done = 0;
   try {
-    for (let read = -1; done < bytes && read !== 0; done += read) {
-      read = readSync(fd, whole, done, bytes - done, at + done);
-    }
+    return whole.subarray(0, readInto(fd, whole, at));
   } catch (cause) {
     throw unreadable(path, cause);
   }
-  return whole.subarray(0, done);
 }
 
 /** SHA-256 of a file, in steps. */

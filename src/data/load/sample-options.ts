@@ -25,8 +25,6 @@ export type SamplesOptions = Watch &
     readonly several?: boolean | readonly string[] | undefined;
     /** CSV: with `kindOf`, a label with fractions is a number to predict, not a class. */
     readonly kindOf?: KindOf | undefined;
-    /** CSV: number of the label column, where it was found before; −1: none. */
-    readonly labelAt?: number | undefined;
     /**
      * 'class' (default): labels are texts, targets are i32 indices into `classes`.
      * 'number': labels are numbers to predict, targets are f32 and there are no classes.

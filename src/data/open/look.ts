@@ -10,6 +10,7 @@ import { isFolder } from './paths.ts';
 import { isPipe, receive } from './pipe.ts';
 import type { TextFiles } from './text-folder.ts';
 import { renew } from './texts.ts';
+import { inOrder } from '../lists.ts';
 
 export type Asked = Omit<ProbeTask, 'kind' | 'path' | 'place' | 'text' | 'known'>;
 
@@ -209,10 +210,6 @@ export async function lookAtFiles(
   asked: Asked,
 ): Promise<readonly Look[]> {
   const looks = new Map([...new Set(paths)].map((path) => [path, lookAt(session, path, asked)]));
-  const settled = await Promise.allSettled(paths.map((path) => looks.get(path)!));
-  const found = settled.map((look) => {
-    if (look.status === 'rejected') throw look.reason;
-    return look.value;
-  });
+  const found = await inOrder(paths.map((path) => looks.get(path)!));
   return asked.purpose === 'samples' ? withLabels(session, found, asked) : found;
 }

@@ -9,18 +9,10 @@ import { temporaryFailure } from '../written/failure.ts';
 
 export type ScratchFile = { readonly place: string; readonly file: FileHandle };
 
-export type ScratchFiles = {
-  /** An empty file. @throws ERR_LIMIT when there is no room for it, ERR_CONFIG when it may not be created. */
-  create(): Promise<ScratchFile>;
-  /** Removes a file that `create` has made, and no other; `close` removes the remaining files. */
-  drop(place: string): Promise<void>;
-  close(): Promise<void>;
-};
-
 const all = { recursive: true, force: true, maxRetries: 3 } as const;
 
 /** `given`: a folder for them, which may not exist yet. Browsers have no temporary folder, so the first file looks for it. */
-export function openScratchFiles(given?: string): ScratchFiles {
+export function openScratchFiles(given?: string) {
   const files = new Map<string, FileHandle>();
   let folder: Promise<string> | undefined;
   let made: string | undefined;
@@ -33,7 +25,8 @@ export function openScratchFiles(given?: string): ScratchFiles {
     return made;
   };
   return {
-    async create() {
+    /** An empty file. @throws ERR_LIMIT when there is no room for it, ERR_CONFIG when it may not be created. */
+    async create(): Promise<ScratchFile> {
       const directory = given ?? tmpdir();
       try {
         folder ??= makeFolder(directory);
@@ -45,7 +38,8 @@ export function openScratchFiles(given?: string): ScratchFiles {
         throw temporaryFailure(directory, error);
       }
     },
-    async drop(place) {
+    /** Removes a file that `create` has made, and no other; `close` removes the remaining files. */
+    async drop(place: string) {
       const file = files.get(place);
       if (file === undefined) return;
       files.delete(place);

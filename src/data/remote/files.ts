@@ -1,8 +1,9 @@
 // The files at addresses that a job reads. Everything else calls such a file by its address without secrets.
 import { openScratchFiles } from '../open/scratch.ts';
-import { shownAddress, type RemoteFiles } from './address.ts';
+import { shownAddress } from './address.ts';
 import { openConnection } from './connection.ts';
 import { openRemoteFile } from './file.ts';
+import { inOrder } from '../lists.ts';
 
 /** Name of each address: two may differ in their secrets alone. */
 function namesOf(addresses: readonly string[]): ReadonlyMap<string, string> {
@@ -18,18 +19,8 @@ function namesOf(addresses: readonly string[]): ReadonlyMap<string, string> {
   return names;
 }
 
-export type Opened = {
-  readonly files: RemoteFiles;
-  readonly names: ReadonlyMap<string, string>;
-  /** Ends what is under way, and removes the files. */
-  close(): Promise<void>;
-};
-
-/** @throws the error of the first that cannot be read */
-export async function openRemoteFiles(
-  addresses: readonly string[],
-  signal: AbortSignal,
-): Promise<Opened> {
+/** `close` ends what is under way, and removes the files. @throws the error of the first that cannot be read */
+export async function openRemoteFiles(addresses: readonly string[], signal: AbortSignal) {
   const names = namesOf(addresses);
   const scratch = openScratchFiles();
   const closing = new AbortController();
@@ -45,15 +36,9 @@ export async function openRemoteFiles(
     for (const connection of connections) connection.close();
     await scratch.close();
   };
-  const opened = await Promise.allSettled([...names].map(open));
-  const failed = opened.find((one) => one.status === 'rejected');
-  if (failed !== undefined) {
+  const files = await inOrder([...names].map(open)).catch(async (error: unknown) => {
     await close();
-    throw failed.reason;
-  }
-  return {
-    names,
-    close,
-    files: new Map(opened.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))),
-  };
+    throw error;
+  });
+  return { names, close, files: new Map(files) };
 }

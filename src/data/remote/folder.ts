@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
 import { makeOwnFolder } from '../../base/own-folders.ts';
 import { shownAddress } from './address.ts';
-import { openConnection, type Connection } from './connection.ts';
+import { openConnection, type Connection, type Ask } from './connection.ts';
 import { openRemoteFile } from './file.ts';
 
 /** Runs `body` with a folder that is gone afterwards. */
@@ -69,20 +69,20 @@ export function checkOpen(address: string, what: string): void {
   throw new SystemError('ERR_CONFIG', `${rule}\ndownload its folder, and name that`);
 }
 
+/** Sends a request whose answer has nothing to read. */
+const sendAsk = (address: string, name: string, ask: Ask): Promise<void> =>
+  withConnection(address, name, ({ send }) =>
+    send(
+      () => ask,
+      ({ body }) => Promise.resolve(void body.resume()),
+    ),
+  );
+
 /** Sends a file to the folder at `address`. @throws ERR_CONFIG */
 export async function sendFile(address: string, name: string, place: string): Promise<void> {
   const { size: bytes } = await stat(place);
-  const ask = { method: 'PUT', content: { place, bytes } } as const;
-  await withConnection(address, name, (connection) => connection.send(() => ask, drained));
+  await sendAsk(address, name, { method: 'PUT', content: { place, bytes } });
 }
 
-export async function removeFile(address: string, name: string): Promise<void> {
-  await withConnection(address, name, (connection) =>
-    connection.send(() => ({ method: 'DELETE' }), drained),
-  );
-}
-
-const drained: Parameters<Connection['send']>[1] = ({ body }) => {
-  body.resume();
-  return Promise.resolve();
-};
+export const removeFile = (address: string, name: string): Promise<void> =>
+  sendAsk(address, name, { method: 'DELETE' });

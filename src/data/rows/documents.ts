@@ -3,8 +3,7 @@ import type { Range } from '../../base/ranges.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { Corpus } from '../dataset.ts';
 import { cutBlocks, cutDocuments, type RawRows } from './cut.ts';
-import { retire } from './retire.ts';
-import type { Rows } from './samples.ts';
+import { retire, type Rows } from './samples.ts';
 
 /** A document. One object serves all documents of a loop. `words` and `counts` are read-only views of the data. */
 export type DocumentRow = {

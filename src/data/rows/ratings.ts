@@ -3,8 +3,7 @@ import type { Range } from '../../base/ranges.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { RatingBlock, Ratings } from '../dataset.ts';
 import { cutRatings } from './cut.ts';
-import { retire } from './retire.ts';
-import type { Rows } from './samples.ts';
+import { retire, type Rows } from './samples.ts';
 
 /** A rating. One object serves all ratings of a loop: copy values that are needed after an iteration. */
 export type RatingRow = {

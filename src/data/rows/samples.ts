@@ -4,7 +4,6 @@ import type { Range } from '../../base/ranges.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { SampleBlock, Samples } from '../dataset.ts';
 import { cutSamples } from './cut.ts';
-import { retire } from './retire.ts';
 
 /**
  * Rows of a data set. `blocks` are the same rows for kernels: byte offsets, nothing decoded.
@@ -37,6 +36,18 @@ export type SampleRow = {
 type NumberList = { readonly length: number; [index: number]: number };
 
 type Place = Pick<Samples, 'storage' | 'stride' | 'columns' | 'scale' | 'labels'>;
+
+/**
+ * Makes the properties of a row throw. One object serves all rows of a loop: code that keeps it would find the last row
+ * in the place of each.
+ */
+export function retire<Row extends object>(row: Row, names: readonly (keyof Row)[]): void {
+  const get = () => {
+    const rule = 'a row is there in its own turn of the loop, and is asked after it';
+    throw new SystemError('ERR_PROGRAM', `${rule}\ncopy what is to last: x.slice(), y`);
+  };
+  for (const name of names) Object.defineProperty(row, name, { get });
+}
 
 /** The row object of a loop; `move` sets it to the next row. */
 class Shown implements SampleRow {

@@ -1,6 +1,6 @@
 // Bytes between files of documents or rows and the shared memory, synchronously: for threads that compute,
 // and have nothing else to do until the bytes are there.
-import { closeSync, openSync, readSync, writeSync } from 'node:fs';
+import { closeSync, openSync, writeSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { makeOwnFolder } from '../../base/own-folders.ts';
@@ -9,6 +9,7 @@ import type { Arena } from '../../memory/arena.ts';
 import { writeFailure } from '../written/failure.ts';
 import { makeFolder } from '../written/file.ts';
 import type { SpillFile } from './places.ts';
+import { readInto } from '../bytes.ts';
 
 /** Bytes of a file, from `at` on, and where they are in memory. */
 export type Extent = { readonly at: number; readonly address: number; readonly bytes: number };
@@ -58,11 +59,8 @@ function refused(path: string, mode: keyof typeof modes, cause: Error): SystemEr
 function opened(file: number, path: string, { u8 }: Pick<Arena, 'u8'>): OpenSpill {
   return {
     read({ at, address, bytes }) {
-      for (let done = 0; done < bytes;) {
-        const got = readSync(file, u8, address + done, bytes - done, at + done);
-        if (got === 0) throw refused(path, 'read', new Error(`it ends at byte ${at + done}`));
-        done += got;
-      }
+      const got = readInto(file, u8.subarray(address, address + bytes), at);
+      if (got < bytes) throw refused(path, 'read', new Error(`it ends at byte ${at + got}`));
     },
     write({ at, address, bytes }) {
       for (let done = 0; done < bytes;) {

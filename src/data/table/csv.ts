@@ -1,5 +1,5 @@
 // Loads CSV files: tables of plain numbers in one pass, all other tables after a full examination (load.ts).
-import { SystemError } from '../../base/errors.ts';
+import { toFault } from '../../base/errors.ts';
 import type { Session } from '../load/session.ts';
 import { requireStorage } from '../load/text-samples.ts';
 import { lacksLabel } from '../missing.ts';
@@ -18,6 +18,7 @@ import type { LoadedSamples, SamplesFacts, SamplesOptions } from '../load/sample
 import { errorAt } from '../parse/codes.ts';
 import { upTo } from '../lists.ts';
 import { labelChoice, labelDoubt } from './default-label.ts';
+import { shapeOf } from './profile.ts';
 
 /** True if the last column may not be the one to predict: then the full examination chooses the label. */
 function isOpenLabel(
@@ -80,9 +81,9 @@ function plainLabel(probe: Probe, options: SamplesOptions): number | undefined {
 /** The columns of a table of plain numbers. `label`: the column of the label; −1: none. */
 function plainColumns(probe: Probe, label: number, options: SamplesOptions): Studied {
   const { like, labels = 'class', coded = false } = options;
-  const { names, headings, hasHeader, fields } = probe.shape as CsvShape;
-  const placeAt = (at: number) =>
-    placeOf({ name: names[at] ?? '', heading: headings[at] ?? '', at });
+  const { hasHeader, fields } = shapeOf(probe);
+  const columns = namedColumns(shapeOf(probe));
+  const placeAt = (at: number) => placeOf(columns[at]!);
   const positions = upTo(fields).filter((at) => at !== label);
   const own = positions.slice(0, like?.columns);
   const schema: Schema = like?.schema ?? {
@@ -128,20 +129,6 @@ function columnsByPlace(
   throw errorAt(probe.path, probe.dataLine, 1, rule, found);
 }
 
-export async function loadCsv(
-  session: Session,
-  probes: Probes,
-  options: SamplesOptions,
-): Promise<LoadedSamples> {
-  const samples = await loadColumns(session, probes, options);
-  const label = labelChoice(probes[0], samples, options);
-  return {
-    ...samples,
-    ...(label !== undefined && { label }),
-    warnings: [...labelDoubt(probes[0], label), ...samples.warnings],
-  };
-}
-
 /**
  * True if the classes are free texts, dates, parts of a data set, or only one: another column may be the one to
  * predict.
@@ -157,41 +144,50 @@ async function needsCloserLook(
   samples: LoadedSamples,
   { like, compared = false }: SamplesOptions,
 ): Promise<boolean> {
-  if (samples.columns > SCHEMA_COLUMNS || (like !== undefined && !compared)) return false;
+  if (like !== undefined && !compared) return false;
   if (samples.labels === 'number') return hasOddLast(session, samples);
   return like === undefined && (samples.classes.some(lacksLabel) || areOddClasses(samples));
 }
 
-async function loadColumns(
-  session: Session,
-  probes: Probes,
-  given: SamplesOptions,
-): Promise<LoadedSamples> {
-  const { like, kindOf } = given;
+const withoutSchema = ({ schema: _, ...samples }: LoadedSamples): LoadedSamples => samples;
+
+/** A table of plain numbers, in one pass; undefined if it needs the full examination. */
+async function loadPlain(session: Session, probes: Probes, given: SamplesOptions) {
   const [first] = probes;
-  requireSameColumns(probes);
-  const withoutSchema = ({ schema: _, ...samples }: LoadedSamples): LoadedSamples => samples;
-  if (like !== undefined && like.schema === undefined) {
-    const columns = columnsByPlace(first, like, given);
-    return withoutSchema(await loadTable(session, probes, given, columns));
-  }
   const label = plainLabel(first, given);
-  if (label === undefined) return loadTable(session, probes, given);
-  const { measured = [] } = first.shape as CsvShape;
-  const isNumber = kindOf !== undefined && like === undefined && measured.includes(label);
+  if (label === undefined) return undefined;
+  const { measured = [] } = shapeOf(first);
+  const isNumber =
+    given.kindOf !== undefined && given.like === undefined && measured.includes(label);
   const options = isNumber ? { ...given, labels: 'number' as const } : given;
-  const { arena } = session;
-  const mark = arena.mark();
+  const mark = session.arena.mark();
   try {
-    const columns = plainColumns(first, label, options);
-    const samples = await loadTable(session, probes, options, columns);
-    if (!(await needsCloserLook(session, samples, options))) {
-      return samples.columns > SCHEMA_COLUMNS ? withoutSchema(samples) : samples;
-    }
+    const samples = await loadTable(session, probes, options, plainColumns(first, label, options));
+    if (samples.columns > SCHEMA_COLUMNS) return withoutSchema(samples);
+    if (!(await needsCloserLook(session, samples, options))) return samples;
   } catch (error) {
     // A cell further down is not a plain number, or the file is wrong: the full examination tells which.
-    if (!(error instanceof SystemError) || error.code !== 'ERR_DATA') throw error;
+    if (toFault(error).code !== 'ERR_DATA') throw error;
   }
-  arena.release(mark);
-  return loadTable(session, probes, given);
+  return void session.arena.release(mark);
+}
+
+export async function loadCsv(
+  session: Session,
+  probes: Probes,
+  options: SamplesOptions,
+): Promise<LoadedSamples> {
+  const [first] = probes;
+  const { like } = options;
+  requireSameColumns(probes);
+  if (like !== undefined && like.schema === undefined) {
+    return withoutSchema(
+      await loadTable(session, probes, options, columnsByPlace(first, like, options)),
+    );
+  }
+  const samples =
+    (await loadPlain(session, probes, options)) ?? (await loadTable(session, probes, options));
+  const label = labelChoice(first, samples, options);
+  const warnings = [...labelDoubt(first, label), ...samples.warnings];
+  return { ...samples, ...(label !== undefined && { label }), warnings };
 }

@@ -21,6 +21,11 @@ type Code = { readonly at: number; readonly text: string; readonly cells: number
  */
 const FILLED = 0.7;
 
+function endsWith(column: ColumnFacts, code: RegExp): boolean {
+  const { least, largest } = plainRange(column);
+  return code.test(String(least)) || code.test(String(largest));
+}
+
 /** True if the least or the largest number of a column is a code such as 999, and may be far from all others. */
 export function mayHaveCode(column: ColumnFacts): boolean {
   const { least, largest } = plainRange(column);
@@ -28,7 +33,7 @@ export function mayHaveCode(column: ColumnFacts): boolean {
   // Ages from 18 to 99 need no other look at the file.
   const isFilled = distinct < Infinity && distinct > FILLED * (largest - least + 1);
   if (isFilled && hasIntegers(column)) return false;
-  return [least, largest].some((end) => CLEAR_CODE.test(String(end)));
+  return endsWith(column, CLEAR_CODE);
 }
 
 /** Codes that repeat and are the least or the largest of their column. */
@@ -55,11 +60,7 @@ export async function farValueDoubts(
   columns: readonly ColumnFacts[],
   codes: readonly string[],
 ): Promise<readonly string[]> {
-  const suspects = columns.filter((column) => {
-    const { least, largest } = plainRange(column);
-    return [least, largest].some((end) => CODE.test(String(end)));
-  });
-  const numbers = suspects.map(({ at }) => at);
+  const numbers = columns.filter((column) => endsWith(column, CODE)).map(({ at }) => at);
   // Values are only counted in suspect columns, as counting takes long in wide tables.
   if (numbers.length === 0) return [];
   const counted = await profile(session, probes, { asTexts: numbers, distinctMax: 1001, codes });

@@ -108,5 +108,5 @@ export async function withMeans(
   const weight = features.find((feature) => feature.at === weights)?.to;
   if (weight === undefined) return schema;
   const sums = await weightedSums(session, rows, weight);
-  return meansOf(schema, ({ to }) => sums[2 * to]! / (sums.at(-1)! - sums[2 * to + 1]!));
+  return meansOf(schema, ({ to }) => sums[2 * to]! / (sums.at(-1) - sums[2 * to + 1]!));
 }

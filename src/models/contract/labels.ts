@@ -1,12 +1,12 @@
 // Messages about labels that a model cannot use, or that are probably of another kind.
 import { SystemError } from '../../base/errors.ts';
 import type { Labelling, Samples } from '../../data/dataset.ts';
-import { alikeText } from '../../data/load/alike-labels.ts';
 import type { FeatureColumn } from '../../data/table/schema.ts';
 import type { Arena } from '../../memory/arena.ts';
 import { shapeOfLabels } from './label-shape.ts';
 import { valuesOfLabels } from './label-values.ts';
 import type { Session } from './model.ts';
+import { alikeText } from '../../data/load/classes.ts';
 
 type Labelled = Pick<Samples, 'classes' | 'rows'>;
 
