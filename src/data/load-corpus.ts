@@ -53,9 +53,7 @@ function foldersOf(
   files: readonly NamedFile[],
   { folderClasses = false, like }: CorpusOptions,
 ): readonly string[] | undefined {
-  const folders = files.flatMap(({ name, folder }) => {
-    return (folder === undefined ? undefined : classFolder(name)?.normalize('NFC')) ?? [];
-  });
+  const folders = files.flatMap(({ name, folder }) => (folder && classFolder(name)) ?? []);
   const areClasses = new Set(folders).size > 1 || like?.classes !== undefined;
   return folderClasses && areClasses && folders.length === files.length ? folders : undefined;
 }

@@ -358,8 +358,8 @@ export type ChunkProfile = {
   /** Texts, a line each, and for each its column and how often it stands there. */
   readonly texts: string;
   readonly places: Int32Array;
-  /** The first text that is not a number of each column that has one, a line each. */
-  readonly odd: string;
+  /** By column, the first text that is not a number, and its line as in a violation. */
+  readonly odds: Map<number, { readonly line: number; readonly text: string }>;
 };
 
 /** Outcome of reading the cells of a chunk. */

@@ -175,10 +175,7 @@ async function labelledFiles(
     if (parts !== undefined && !isOne) throw refuseParts(parts);
     for (const file of await namedFiles([path], session.files.homeOf)) {
       const label = file.folder === undefined ? undefined : classFolder(file.name, parts);
-      // A Mac writes "é" as two characters.
-      files.push(
-        label === undefined ? file : { ...file, label: printable(label.normalize('NFC')) },
-      );
+      files.push(label === undefined ? file : { ...file, label: printable(label) });
     }
   }
   return files;

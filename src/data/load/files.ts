@@ -27,7 +27,7 @@ import { sizeOf } from './borrowed.ts';
 import type { Session } from './session.ts';
 import { sumOf, upTo } from '../lists.ts';
 import { askShared, isBroken } from './shares.ts';
-import { renew } from '../open/texts.ts';
+import { renew } from '../open/oddities.ts';
 
 /** A file, the rules for its lines, and the destination of its values. */
 export type FilePlan = {

@@ -8,8 +8,7 @@ import type { Arena } from '../../memory/arena.ts';
 import type { LoaderPool } from '../loader-pool.ts';
 import { closeSpill, openSpill } from '../spill/file.ts';
 import { takePlace, type SpillFile } from '../spill/places.ts';
-import { noteViolation, oddity } from '../open/oddities.ts';
-import { createTexts, renew, type Texts } from '../open/texts.ts';
+import { noteViolation, oddity, createTexts, renew, type Texts } from '../open/oddities.ts';
 import type { RemoteFiles } from '../remote/address.ts';
 import { openFiles, type Files } from './borrowed.ts';
 import {

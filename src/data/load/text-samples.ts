@@ -39,26 +39,19 @@ export const leftOut = (dropped: number, columns: number): string[] =>
     ? []
     : [`${dropped} entries beyond the training data's ${columns} columns were left out`];
 
-/** Texts for the notes of the libsvm kernel, by bit. */
-const notes = {
-  queries: 1,
-  unsorted: 2,
-  unlabelled: 4,
-  emptyLines: 8,
-} as const;
+/** Warnings for the notes of the libsvm kernel, each with the bits that it needs. */
+const notes = [
+  [1, 'qid: entries, the groups of a ranking, are ignored'],
+  [2, 'indices that do not ascend in their line are sorted'],
+  [4, 'there are lines without a label'],
+  [4 | 8, 'empty lines are passed over; write a sample of zeros as 1:0'],
+] as const;
 
-function libsvmNotes(found: number, isTraining: boolean): string[] {
-  const has = (bits: number) => (found & bits) === bits;
-  const sparse = 'empty lines are passed over; write a sample of zeros as 1:0';
-  return [
-    ...(has(notes.queries) && isTraining
-      ? ['qid: entries, the groups of a ranking, are ignored']
-      : []),
-    ...(has(notes.unsorted) ? ['indices that do not ascend in their line are sorted'] : []),
-    ...(has(notes.unlabelled) ? ['there are lines without a label'] : []),
-    ...(has(notes.unlabelled | notes.emptyLines) ? [sparse] : []),
-  ];
-}
+/** Only a training is told of groups. */
+const libsvmNotes = (found: number, isTraining: boolean): string[] =>
+  notes
+    .slice(isTraining ? 0 : 1)
+    .flatMap(([bits, text]) => ((found & bits) === bits ? [text] : []));
 
 /** The common facts of samples that have not been loaded yet. */
 export const sketched = (

@@ -5,11 +5,10 @@ import { SystemError } from '../../base/errors.ts';
 import type { Session } from '../load/session.ts';
 import type { CsvShape, Probe, FileForm } from '../probe/shapes.ts';
 import type { ProbeTask, Wrapped, Wrapping, Opened } from '../tasks.ts';
-import { bitsOf, oddity } from './oddities.ts';
+import { bitsOf, oddity, renew } from './oddities.ts';
 import { isFolder } from './paths.ts';
 import { isPipe, receive } from './pipe.ts';
 import type { TextFiles } from './text-folder.ts';
-import { renew } from './texts.ts';
 import { inOrder } from '../lists.ts';
 
 export type Asked = Omit<ProbeTask, 'kind' | 'path' | 'place' | 'text' | 'known'>;

@@ -1,11 +1,13 @@
 // Oddities of text that parsers cannot read. Loader threads look for them in every chunk, while it is in the cache,
 // and note them in a cell that all tasks of a file share. The first oddity ends the load: the file is written again
-// without any, and loading begins anew.
+// without any, and loading begins anew. The facts about the text of each file outlive that attempt.
 import { code, type Violation } from '../parse/codes.ts';
 import type { Rules } from '../parse/rules.ts';
 import type { LoaderThread } from '../parse/thread.ts';
 import { controlCell, type Source, type ParseTask } from '../tasks.ts';
 import { withoutBackslashes } from './quotes.ts';
+import type { Talk } from '../../base/together.ts';
+import type { Probe, FileForm } from '../probe/shapes.ts';
 
 /** Bits of a cell; assembly/parse/oddities.ts has the first three, too. */
 export const oddity = {
@@ -100,3 +102,52 @@ export function noteViolation({ odd }: Source, violation: Violation): void {
   if (violation.code === code.openQuote) note(odd, oddity.oddQuotes);
   if (violation.code === code.longLine && !(bitsOf(odd) & oddity.plain)) note(odd, oddity.crAlone);
 }
+
+export type Text = {
+  /** The cell in which tasks note oddities. */
+  cell: SharedArrayBuffer;
+  /** Former formats of the file, from the outside in. */
+  readonly was: Set<string>;
+  /** Settings of the table that the file was converted to. */
+  table?: FileForm;
+  /** The file had another format than separated text. */
+  isConverted?: boolean;
+  /** The last probe of the file. */
+  last?: Probe;
+  /** Oddities that the last attempt found. */
+  odd: number;
+};
+
+/** Replaces the known bits, after the file was rewritten. */
+export function renew(text: Text, bits: number): void {
+  text.cell = new SharedArrayBuffer(4);
+  note(text.cell, bits);
+}
+
+export function createTexts() {
+  const texts = new Map<string, Text>();
+  const of = (path: string): Text => {
+    const text = texts.get(path) ?? {
+      cell: new SharedArrayBuffer(4),
+      was: new Set<string>(),
+      odd: 0,
+    };
+    texts.set(path, text);
+    return text;
+  };
+  /** Ends an attempt: true if a host found text that must be rewritten. The same on all hosts. */
+  const collect = async (talk: Talk): Promise<boolean> => {
+    const own = [...texts].map(([path, { cell }]) => [path, oddIn(bitsOf(cell))] as const);
+    for (const text of texts.values()) {
+      text.odd = 0;
+      // The next attempt finds the remaining ones.
+      renew(text, bitsOf(text.cell) & (oddity.plain | oddity.unbroken));
+    }
+    const all = (await talk.exchange(own)).flat();
+    for (const [path, bits] of all) of(path).odd |= bits;
+    return all.some(([, bits]) => bits !== 0);
+  };
+  return { of, collect };
+}
+
+export type Texts = ReturnType<typeof createTexts>;

@@ -121,5 +121,6 @@ export function classFolder(name: string, found?: Parts): string | undefined {
   const part = found?.parts.find(({ at }) => name.startsWith(`${at}/`));
   const below = part === undefined ? name : name.slice(part.at.length + 1);
   const end = below.indexOf('/');
-  return end < 0 ? undefined : below.slice(0, end);
+  // A Mac writes "é" as two characters.
+  return end < 0 ? undefined : below.slice(0, end).normalize('NFC');
 }

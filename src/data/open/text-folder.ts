@@ -52,7 +52,7 @@ export async function textsIn(folder: string, known: boolean): Promise<TextFiles
   if (first === undefined || kindOf(first) !== 'text') return undefined;
   const parts = await partsOf(folder);
   if (parts !== undefined) throw refuseParts(parts);
-  const classes = files.map(({ name }) => classFolder(name)?.normalize('NFC'));
+  const classes = files.map(({ name }) => classFolder(name));
   if (!known && (classes.includes(undefined) || new Set(classes).size < 2)) return undefined;
   const kinds = files.map(kindOf);
   if (kinds.includes('image')) return undefined;

@@ -1,7 +1,7 @@
 // Reads the lines of a table for the facts of its columns. Those of a task's texts add up, so that a wide table has
 // few answers: its records are larger than the cells of a few rows.
 import { joined } from '../../base/joined.ts';
-import { addRecords, FACTS_BYTES, openRecords, othersIn, word } from '../table/facts.ts';
+import { addRecords, FACTS_BYTES, openRecords, word } from '../table/facts.ts';
 import type { ChunkProfile, Piece } from '../tasks.ts';
 import { emptyPiece, textAt, advance, runKernel, type Lines } from './kernel.ts';
 import type { ProfileRules } from './rules.ts';
@@ -22,10 +22,7 @@ const TEXT_TIMES = 8;
 const ANSWERS_BYTES = 256 * 2 ** 20;
 
 /** The facts of a task so far. */
-export type Profile = {
-  readonly facts: Uint8Array;
-  /** A sample of the cells that are no numbers, by column. */
-  readonly odds: Map<number, string>;
+export type Profile = Pick<ChunkProfile, 'facts' | 'odds'> & {
   readonly told: Pick<ChunkProfile, 'texts' | 'places'>[];
 };
 
@@ -70,20 +67,22 @@ function textsOf(
   return { texts: words.join('\n'), places };
 }
 
-/** The first text of each column that is no number, where `odds` has none yet. */
+/** Notes the first text of each column that is no number, where `odds` has none yet. */
 function findOdds(
-  { arena, u32, bytes, scratch }: LoaderThread,
-  { fields, delimiter }: ProfileRules,
+  { thread, done }: Lines,
+  rules: ProfileRules,
   facts: number,
-  odds: Map<number, string>,
-): void {
-  const records = arena.i32.subarray(facts / 4);
-  for (let field = 0; field < fields; field++) {
-    if (othersIn(records, field) === 0 || odds.has(field)) continue;
-    const from = u32[(facts + field * FACTS_BYTES) / 4 + word.place]! - scratch;
-    const behind = bytes[from - 1] === QUOTE ? '"' : String.fromCharCode(delimiter);
+  odds: Profile['odds'],
+) {
+  const { u32, bytes, scratch } = thread;
+  for (let field = 0; field < rules.fields; field++) {
+    const record = (facts + field * FACTS_BYTES) / 4;
+    if (u32[record + word.others] === 0 || odds.has(field)) continue;
+    const from = u32[record + word.place]! - scratch;
+    const behind = bytes[from - 1] === QUOTE ? '"' : String.fromCharCode(rules.delimiter);
     const [line = ''] = bytes.toString('utf8', from, from + 40).split(/[\r\n]/, 1);
-    odds.set(field, line.split(behind, 1)[0] ?? '');
+    const [text = ''] = line.split(behind, 1);
+    odds.set(field, { line: done.lines + u32[record + word.line]!, text });
   }
 }
 
@@ -109,9 +108,9 @@ export function profileLines(lines: Lines, rules: ProfileRules): void {
   const found = runKernel(lines, 'table_profile', { ...rules, ...to });
   if (found === undefined) return;
   const own = arena.u8.subarray(facts, facts + columns * FACTS_BYTES);
-  if (done.profile) addRecords(openRecords(done.profile.facts), openRecords(own), done.lines);
+  if (done.profile) addRecords(openRecords(done.profile.facts), openRecords(own));
   done.profile ??= { facts: shared(own), odds: new Map(), told: [] };
-  findOdds(thread, rules, facts, done.profile.odds);
+  findOdds(lines, rules, facts, done.profile.odds);
   const told = textsOf(thread, facts, texts);
   if (told.places.length > 0) done.profile.told.push(told);
   advance(lines, found);
@@ -119,9 +118,8 @@ export function profileLines(lines: Lines, rules: ProfileRules): void {
 
 /** The facts of a whole task. */
 export function profilePiece({ facts, odds, told }: Profile, rows: number): Piece {
-  const odd = [...odds].sort(([one], [other]) => one - other).map(([, text]) => text);
   const texts = told.map((own) => own.texts).join('\n');
   const all = told.map((own) => own.places);
-  const profile = { facts, texts, places: joined(all, Int32Array), odd: odd.join('\n') };
+  const profile = { facts, texts, places: joined(all, Int32Array), odds };
   return { ...emptyPiece, rows, profile };
 }

@@ -4,6 +4,7 @@ import { assert } from '../../base/assert.ts';
 import type { PlacedPiece } from '../load/files.ts';
 import type { CsvShape } from '../probe/shapes.ts';
 import { countUp, sumOf } from '../lists.ts';
+import { namedColumns, type Named } from './find-columns.ts';
 
 export const FACTS_BYTES = 400;
 const WORDS = FACTS_BYTES / 4;
@@ -50,7 +51,14 @@ const counts = {
  * Places of the remaining facts in a record, in words of 4 bytes: number and address of the line with the first text,
  * and flags.
  */
-export const word = { line: 25, place: 26, many: 28, dated: 29, timeBits: 30 } as const;
+export const word = {
+  others: counts.others,
+  line: 25,
+  place: 26,
+  many: 28,
+  dated: 29,
+  timeBits: 30,
+} as const;
 /** First words of longer entries: 8, 16 and 32 bytes. */
 const [UNREAD_BITS, UNIT, NUMBER_BITS] = [32, 34, 38];
 
@@ -78,11 +86,8 @@ const ranges = {
 type Range = { readonly sum: number; readonly least: number; readonly largest: number };
 
 export type ColumnFacts = Readonly<Record<keyof typeof counts | keyof typeof doubles, number>> &
-  Readonly<Record<keyof typeof ranges, Range>> & {
-    readonly name: string;
-    /** The name as it stands in the file: several columns may have it. */
-    readonly heading: string;
-    readonly at: number;
+  Readonly<Record<keyof typeof ranges, Range>> &
+  Named & {
     readonly rows: number;
     readonly unit: string;
     readonly unitFirst: boolean;
@@ -145,9 +150,6 @@ export function openRecords(facts: Uint8Array) {
 
 type Records = ReturnType<typeof openRecords>;
 
-export const othersIn = (i32: Int32Array, column: number): number =>
-  i32[column * WORDS + counts.others]!;
-
 function add(to: Int32Array, from: Int32Array, first: number, last: number): void {
   for (let i = first; i <= last; i++) to[i]! += from[i]!;
 }
@@ -190,8 +192,7 @@ function addMeasures(to: Int32Array, from: Int32Array, at: number): void {
   else to[at + counts.otherUnits]! += from[at + counts.unitEithers]!;
 }
 
-function addTexts(to: Records, from: Records, at: number, lines: number): void {
-  if (to.i32[at + counts.others] === 0) to.i32[at + word.line] = lines + from.i32[at + word.line]!;
+function addTexts(to: Records, from: Records, at: number): void {
   add(to.i32, from.i32, at + counts.others, at + counts.unitPoints - 1);
   to.f64[at / 2 + doubles.textBytes]! += from.f64[at / 2 + doubles.textBytes]!;
   widen(to.f64, from.f64, at / 2 + ranges.pointed, at / 2 + ranges.yearsFirst);
@@ -199,14 +200,14 @@ function addTexts(to: Records, from: Records, at: number, lines: number): void {
   addMeasures(to.i32, from.i32, at);
 }
 
-/** Adds the facts of the lines that follow the `lines` lines of `to`. */
-export function addRecords(to: Records, from: Records, lines: number): void {
+/** Adds the facts of the lines that follow those of `to`. */
+export function addRecords(to: Records, from: Records): void {
   for (let at = 0; at < to.i32.length; at += WORDS) {
     to.i32[at + counts.missing]! += from.i32[at + counts.missing]!;
     to.i32[at + word.many]! |= from.i32[at + word.many]!;
     // Most columns have nothing but numbers.
     if (from.i32[at + counts.numbers] !== 0) addNumbers(to, from, at);
-    if (from.i32[at + counts.others] !== 0) addTexts(to, from, at, lines);
+    if (from.i32[at + counts.others] !== 0) addTexts(to, from, at);
   }
 }
 
@@ -220,20 +221,17 @@ function entriesOf<Name extends string, Value>(
 }
 
 function columnOf(
-  shape: CsvShape,
-  { at, rows, odd }: Pick<ColumnFacts, 'at' | 'rows' | 'odd'>,
+  known: Pick<ColumnFacts, keyof Named | 'rows' | 'odd'>,
   records: Records,
 ): ColumnFacts {
+  const { at } = known;
   const bytes = records.bytes.subarray(at * FACTS_BYTES, (at + 1) * FACTS_BYTES);
   const i32 = records.i32.subarray(at * WORDS);
   const f64 = records.f64.subarray((at * WORDS) / 2);
   const bits = i32[word.timeBits]!;
   const unread = new DataView(bytes.buffer, bytes.byteOffset).getBigUint64(4 * UNREAD_BITS, true);
   return {
-    name: shape.names[at] ?? '',
-    heading: shape.headings[at] ?? '',
-    at,
-    rows,
+    ...known,
     ...entriesOf(counts, (place) => i32[place]!),
     ...entriesOf(doubles, (place) => f64[place]!),
     ...entriesOf(ranges, (place): Range => {
@@ -245,7 +243,6 @@ function columnOf(
     unitFirst: (bits & UNIT_FIRST) !== 0,
     timeBits: bits & BOTH_TIMES,
     unreadBits: unread,
-    odd,
     numberBits: bytes.subarray(4 * NUMBER_BITS, 4 * NUMBER_BITS + 32),
     texts: new Map<string, number>(),
     many: i32[word.many] !== 0,
@@ -253,37 +250,25 @@ function columnOf(
   };
 }
 
-/** The first text of each column that is no number, and its place. */
-function findOdds(pieces: readonly PlacedPiece[]): ReadonlyMap<number, ColumnFacts['odd']> {
-  const found = new Map<number, ColumnFacts['odd']>();
-  for (const { profile, path, firstLine } of pieces) {
-    if (profile === undefined) continue;
-    const { i32 } = openRecords(profile.facts);
-    const odds = profile.odd.split('\n').values();
-    for (let at = 0; at < i32.length / WORDS; at++) {
-      if (othersIn(i32, at) === 0) continue;
-      const text = odds.next().value ?? '';
-      const line = firstLine + i32[at * WORDS + word.line]!;
-      if (!found.has(at)) found.set(at, { path, line, text });
-    }
-  }
-  return found;
-}
-
 export function gatherFacts(
   shape: CsvShape,
   pieces: readonly PlacedPiece[],
   rows: number,
 ): ColumnFacts[] {
-  const odds = findOdds(pieces);
+  const odds = new Map<number, ColumnFacts['odd']>();
+  for (const { profile, path, firstLine } of pieces.toReversed()) {
+    profile?.odds.forEach(({ line, text }, at) =>
+      odds.set(at, { path, line: firstLine + line, text }),
+    );
+  }
   const profiles = pieces.flatMap(({ profile }) => profile ?? []);
   const [first, ...others] = profiles;
   assert(first !== undefined, 'a table with rows has a profile');
   const total = openRecords(first.facts.slice());
-  for (const { facts } of others) addRecords(total, openRecords(facts), 0);
-  const columns = Array.from({ length: shape.fields }, (_, at) => {
-    return columnOf(shape, { at, rows, odd: odds.get(at) }, total);
-  });
+  for (const { facts } of others) addRecords(total, openRecords(facts));
+  const columns = namedColumns(shape).map((place) =>
+    columnOf({ ...place, rows, odd: odds.get(place.at) }, total),
+  );
   for (const { texts, places } of profiles) {
     if (places.length === 0) continue;
     for (const [i, text] of texts.split('\n').entries()) {
