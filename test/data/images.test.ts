@@ -544,6 +544,8 @@ test('images: a table that names them may be saved as spreadsheets do', async ()
     plain.replace('b.png', ',\n\nb.png'),
     `Our pets,\n,\n${plain}`,
     `sep=,\n${plain}`,
+    '```csv\n' + plain + '```\n',
+    `file,"kind\nof pet"${plain.slice(9)}`,
   ]) {
     writeFileSync(path, table);
     for (const paths of [[path], [folder, path]]) {

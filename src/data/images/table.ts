@@ -5,6 +5,7 @@
 import { statSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { dirname, isAbsolute, join } from 'node:path';
+import { attempt } from '../../base/attempt.ts';
 import { refuse, SystemError } from '../../base/errors.ts';
 import { headOf } from '../bytes.ts';
 import { documentAt } from '../open/document.ts';
@@ -16,6 +17,7 @@ import { findDelimiter } from '../probe/delimiter.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';
 import { errorAt } from '../parse/codes.ts';
 import { sumOf, where } from '../lists.ts';
+import { createPlainer } from '../open/lines.ts';
 
 export type ListedImage = NamedFile & { readonly label?: string };
 
@@ -87,16 +89,22 @@ async function linesOf(
   find: Find,
 ): Promise<readonly Split[]> {
   const { text } = await documentAt(path, path, options.encoding);
-  const lines = text.normalize('NFC').split(/\r*\n|\r/);
-  const some = lines.filter(hasText).slice(0, LOOKED_AT);
-  const by = options.delimiter ?? findDelimiter(some, {});
+  const plain = (by?: string) => {
+    const { push, end } = createPlainer(path, by);
+    return (push(text) + end()).split('\n');
+  };
+  const by = options.delimiter ?? findDelimiter(plain().filter(hasText).slice(0, LOOKED_AT), {});
+  // If a quote is not closed, the table may be no list of images: its own reader then says so.
+  const lines = attempt(() => plain(by)) ?? plain();
   const all = lines.map((line, i) => ({ line: i + 1, cells: splitCells(line, by) }));
   const rows = all.filter(({ cells }) => cells.some(hasText));
-  // A title is a line with a single text, in a table of several columns.
+  // A title above, and a note below, is a line with a single text, in a table of several columns.
   const isWide = ({ cells }: Split) => cells.filter(hasText).length > 1;
   const isImage = (cell: string) => imageName.test(cell) || find(cell).length > 0;
-  const first = rows.findIndex((row) => isWide(row) || row.cells.some(isImage));
-  return rows.some(isWide) ? rows.slice(first) : rows;
+  const isRow = (row: Split) => isWide(row) || row.cells.some(isImage);
+  return rows.some(isWide)
+    ? rows.slice(rows.findIndex(isRow), rows.findLastIndex(isRow) + 1)
+    : rows;
 }
 
 /** The cells of a line with its number, from 1. */
