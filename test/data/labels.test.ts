@@ -3,6 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { put, samplesOf, startHost } from '../helpers/loading.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
+import { corpusOf } from '../helpers/corpus.ts';
 
 const host = startHost(1);
 test.after(() => host.close());
@@ -73,6 +74,13 @@ test('labels of a first letter are those of the whole word, in later files, too'
   assert.equal((await read('calls,churn\n1,No\n', { like: joined })).data[0]?.label, 'n');
   const letters = await read('a,y\n1,n\n2,north\n3,no\n4,nein\n');
   assert.equal(letters.warnings, [], 'n may be several words');
+});
+
+test('labels that differ by a full stop are told, also those of documents', async () => {
+  assert.match((await read('a,y\n1,ok\n2,ok.\n3,bad\n')).warnings.join(), '"ok", "ok."');
+  const path = put(host, 'text,label\nriver boat,tech\nriver boat,TECH\nriver boat,food\n');
+  const { warnings } = await corpusOf(host, [path], { label: 'label' });
+  assert.match(warnings.join(), /"TECH", "tech".*write them alike/);
 });
 
 test.run();

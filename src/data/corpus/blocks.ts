@@ -8,7 +8,7 @@ import type { Session } from '../load/session.ts';
 import { completed, rowsHere } from '../load/shares.ts';
 import { cutDocuments, cutBlocks, type RawRows } from '../rows/cut.ts';
 import { sumOf } from '../lists.ts';
-import { classesIn, renumber } from '../load/classes.ts';
+import { classesIn, renumber, alikeText } from '../load/classes.ts';
 import { joined } from '../../base/joined.ts';
 import type { Format, Probe } from '../probe/shapes.ts';
 
@@ -50,7 +50,9 @@ export async function labelledBlocks(
     const names = hasNames ? piece.names.split('\n') : [];
     return { documents, nonzeros, target, rowStart, index, count, dates, names };
   });
-  const { classes = [], warnings = [] } = kept ?? {};
+  const { classes = [], warnings: unknown = [] } = kept ?? {};
+  const alike = !optional && !known && alikeText(classes, 'write them alike to make');
+  const warnings = alike ? [alike] : unknown;
   return { documents: rows, blocks, named, classes, warnings, ...(!kept && { isLeftOut: true }) };
 }
 

@@ -77,16 +77,17 @@ export async function classesOf(
 /** Words that are often shortened to their first letter. */
 const shortened = new Set([...truthPairs.flat(), 'male', 'female']);
 
-/** The common form of labels that differ only in spelling. */
+/** The common form of texts that differ only in their writing: full width, blanks, capitals, a full stop behind them. */
 export function foldedLabel(text: string): string {
-  return text.normalize('NFKC').trim().replace(/\s+/g, ' ').toLowerCase();
+  const plain = text.normalize('NFKC').trim().replace(/\s+/g, ' ').toLowerCase();
+  return plain.replace(/(?<=[^.]) ?\.+$/, '');
 }
 
 /**
  * The whole word for a folded label of one letter, if a single other label begins with this letter; else the label
  * itself.
  */
-export function wholeWord(folded: string, others: Iterable<string>): string {
+function wholeWord(folded: string, others: Iterable<string>): string {
   if (folded.length !== 1) return folded;
   const words = [...others].filter((word) => word[1] !== undefined && word.startsWith(folded));
   const [word = folded] = words;
@@ -94,14 +95,17 @@ export function wholeWord(folded: string, others: Iterable<string>): string {
 }
 
 /** Groups of labels that are probably one class, as "yes", "Yes", "YES " and "Y" are, each in the order of its texts. Most groups have a single label. */
-export function groupAlike(labels: readonly string[]): readonly (readonly string[])[] {
+function groupAlike(labels: readonly string[]): readonly (readonly string[])[] {
   const words = new Set(labels.map(foldedLabel));
   const groups = groupsOf(new Set(labels), (text) => wholeWord(foldedLabel(text), words));
   return [...groups.values()].map((group) => group.sort());
 }
 
-/** Describes labels that differ only in spelling, and the option that joins them; undefined if there are none. */
-export function alikeText(labels: readonly string[]): string | undefined {
+/** Describes labels that differ only in spelling, and what joins them; undefined if there are none. */
+export function alikeText(
+  labels: readonly string[],
+  remedy = '--join-case makes',
+): string | undefined {
   const groups = groupAlike(labels);
   const alike = groups.filter((group) => group.length > 1);
   if (alike.length === 0) return undefined;
@@ -112,7 +116,7 @@ export function alikeText(labels: readonly string[]): string | undefined {
   });
   const how = isShort ? 'capitals and short forms' : 'capitals';
   const rule = `labels differ by ${how} alone (${which}) and are ${labels.length} classes`;
-  return `${rule}; --join-case makes them ${groups.length}`;
+  return `${rule}; ${remedy} them ${groups.length}`;
 }
 
 /** True if all labels are numbers. 01 is a code, and where 1.1 and 1.10 both occur, they are versions. */
@@ -147,9 +151,8 @@ export const classNames = (texts: ReadonlySet<string>): readonly string[] =>
  * or yes for Y. −1: no class fits, or more than one.
  */
 function similar(text: string, classes: readonly string[]): number {
-  const bare = (label: string) => foldedLabel(label.replace(/\.$/, ''));
-  const own = bare(text);
-  const names = classes.map(bare);
+  const own = foldedLabel(text);
+  const names = classes.map(foldedLabel);
   const isSame = names.includes(own);
   const word = isSame ? own : wholeWord(own, names);
   const like = names.flatMap((name, i) => {

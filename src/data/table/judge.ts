@@ -21,6 +21,7 @@ import { judgeChoices, judgeNumbers, numberedDay } from './parts.ts';
 import { dateColumn, type CellForm, type Reason } from './schema.ts';
 import type { TableOptions } from '../load/sample-options.ts';
 import { groupsOf } from '../lists.ts';
+import { foldedLabel } from '../load/classes.ts';
 
 /** Conventions for numbers and dates in a file: clear columns decide for the others. */
 export type Habits = { readonly decimal: ',' | '.'; readonly dayFirst: boolean };
@@ -76,17 +77,10 @@ export function tooDistinct(column: ColumnFacts): Reason | undefined {
   return textBytes / Math.max(others, 1) > 25 ? 'text' : 'identifier';
 }
 
-/** Removes variations in writing: full width, capitals, a full stop. */
-const plainly = (text: string) =>
-  text
-    .normalize('NFKC')
-    .toLowerCase()
-    .replace(/[\s.]+$/, '');
-
 /** Two categories that are probably one, written in two ways. */
 function alikeDoubts(column: ColumnFacts, categories: readonly string[]): readonly string[] {
   const [one, other] =
-    [...groupsOf(categories, plainly).values()].find((all) => all.length > 1) ?? [];
+    [...groupsOf(categories, foldedLabel).values()].find((all) => all.length > 1) ?? [];
   if (one === undefined) return [];
   const pair = `${quoted(one)} and ${quoted(other!)}`;
   return [`${nameOf(column)} has ${pair}, which count as two; write them alike to make them one`];
