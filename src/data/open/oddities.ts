@@ -25,7 +25,7 @@ export const oddity = {
 const ODD = oddity.notUtf8 | oddity.notComposed | oddity.crAlone | oddity.oddQuotes;
 
 /** Oddities that were found and not yet removed. */
-export function oddIn(bits: number): number {
+function oddIn(bits: number): number {
   return bits & oddity.unbroken ? 0 : bits & ODD;
 }
 

@@ -66,7 +66,7 @@ export function joinPhrases(text: string, phrases: string): string {
 }
 
 /** The line with some of its fields changed. */
-export function changeFields(
+function changeFields(
   line: string,
   delimiter: string,
   fields: readonly number[],
