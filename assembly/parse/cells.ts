@@ -95,6 +95,12 @@ export function openEnds(state: usize, delimiter: u32): void {
   v128.store(state, i8x16.splat(10), ENDS + 32);
 }
 
+/** Whether a cell with this first byte surely has no quote in front: a byte order mark begins with 0xef. */
+@inline
+export function isUnquoted(c: u32): bool {
+  return c - 35 < 0xef - 35;
+}
+
 /** Returns the delimiter or line feed that ends the unquoted cell at p. */
 @inline
 export function textEnd(p: usize, state: usize): usize {
@@ -148,6 +154,8 @@ export function unescaped(at: usize, end: usize): usize {
  * a closing quote belongs to the cell, together with the quotes: `"a" b`.
  */
 export function readCell(p: usize, state: usize, delimiter: u32): usize {
+  // Joined files have a byte order mark before the quote of their first name.
+  if (load<u32>(p) == 0x22bfbbef) p += 3;
   let c: u32 = load<u8>(p);
   while (c == 32 || (c == 9 && delimiter != 9)) c = load<u8>(++p);
   const one = i8x16.splat(<i8>delimiter);

@@ -13,7 +13,7 @@
 import { NUMBER, OPEN_QUOTE, finish, isComment, lineEnd, refuse, skipLine } from './codes';
 import {
   behindRow, cellAt, cellEnd, cellStart, cellStop, count, hashText, isMissing, nextCell, openEnds, readCell, sameText,
-  textEnd, trimmedEnd,
+  isUnquoted, textEnd, trimmedEnd,
 } from './cells';
 import { COMPACT, MONTH_FIRST, SHORT_YEAR_FIRST, date_read } from './dates';
 import { dressedNumber } from './dressed';
@@ -277,7 +277,7 @@ export function table_profile(
       const record = facts + <usize>column * FACTS;
       let c: u32 = load<u8>(p), at = p, q: usize, last: usize;
       if (c == 32) c = load<u8>(++at);
-      if (c > 34) {
+      if (isUnquoted(c)) {
         q = textEnd(at, state);
         last = trimmedEnd(at, q);
       } else {

@@ -6,7 +6,7 @@ import {
 } from './codes';
 import {
   behindRow, cellAt, cellEnd, cellStart, cellStop, count, hashText, isMissing, lacksLabel, nextCell, openEnds, readCell, sameText,
-  textEnd, trimmedEnd,
+  isUnquoted, textEnd, trimmedEnd,
 } from './cells';
 import { date_read, localDays, partOf } from './dates';
 import { dressedNumber } from './dressed';
@@ -301,7 +301,7 @@ export function table_encode(
       if (!ended) {
         let c: u32 = load<u8>(p), q: usize;
         if (c == 32) c = load<u8>(++at);
-        if (c > 34) {
+        if (isUnquoted(c)) {
           q = textEnd(at, state);
           last = trimmedEnd(at, q);
         } else {

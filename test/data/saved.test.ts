@@ -102,10 +102,12 @@ test('saved: a total below a compressed table is no row', async () => {
 
 test('saved: joined files, each with a byte order mark before its names', async () => {
   const rows = days.map((_, i) => `${(i * 7) % 23},${['Oslo', 'Rome'][i % 2]},${'abc'[i % 3]}\n`);
-  const part = `\ufeffn,town,kind\n${rows.join('')}`;
-  const { rows: count, columnNames, classes } = await read(part + part);
-  assert.equal([count, columnNames], [80, ['n', 'town=Oslo', 'town=Rome']]);
-  assert.equal(classes, ['a', 'b', 'c']);
+  for (const names of ['n,town,kind', '"n","town","kind"']) {
+    const part = `\ufeff${names}\n${rows.join('')}`;
+    const { rows: count, columnNames, classes } = await read(part + part);
+    assert.equal([count, columnNames], [80, ['n', 'town=Oslo', 'town=Rome']]);
+    assert.equal(classes, ['a', 'b', 'c']);
+  }
 });
 
 test('saved: ids and groups of the rows are read in one pass', async () => {

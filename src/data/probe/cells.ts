@@ -70,7 +70,7 @@ export function kindOf(cell: string): CellKind {
  */
 const quotedBy: Readonly<Record<string, RegExp>> = {
   ' ': /"((?:[^"]|"")*)"/y,
-  '\t': / *"((?:[^"]|"")*)" */y,
+  '\t': /[ \ufeff]*"((?:[^"]|"")*)" */y,
 };
 
 /** The cells of a line, without quotes and the blanks around them. */
@@ -78,7 +78,7 @@ export function splitCells(line: string, delimiter: string): string[] {
   if (delimiter === ' ') line = line.trim().replace(/[ \t]+/g, ' ');
   if (!line.includes('"')) return line.split(delimiter).map((cell) => cell.trim());
   const cells: string[] = [];
-  const quotedCell = quotedBy[delimiter] ?? /[ \t]*"((?:[^"]|"")*)"[ \t]*/y;
+  const quotedCell = quotedBy[delimiter] ?? /[ \t\ufeff]*"((?:[^"]|"")*)"[ \t]*/y;
   for (let at = 0; at <= line.length;) {
     quotedCell.lastIndex = at;
     const quoted = quotedCell.exec(line);
