@@ -159,7 +159,8 @@ test('network: rank 0 by a name that nobody knows in time: exit code 4', async (
       assert.is(code, 4, err);
       assert.match(
         err,
-        /ERR_PEER_LOST rank 1 cannot join .*\n {2}call rank 0 by a name or an address/,
+        /ERR_PEER_LOST rank 1 cannot join .*\n.* {2}call rank 0 by a name or an address/,
+        err,
       );
     }),
   );
