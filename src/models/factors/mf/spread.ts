@@ -106,6 +106,21 @@ export function savedRows(
   };
 }
 
+const pageBytes = 4096;
+/** Pages between two polls. */
+const pagesAtOnce = 1024;
+
+/**
+ * Writes to each page of a new piece. The system hands out pages at their first use, which for a large piece on a busy
+ * machine takes longer than a push may: a kernel that did so would be taken for an endless loop.
+ */
+function touch({ arena, poll }: MfContext, at: number, bytes: number): void {
+  for (let page = 0; page * pageBytes < bytes; page++) {
+    if (page % pagesAtOnce === 0) poll();
+    arena.u8[at + page * pageBytes] = 0;
+  }
+}
+
 /** Allocates a piece with `each` bytes for each row of a part, unless it exists. */
 export function makePiece(
   ctx: MfContext,
@@ -124,7 +139,9 @@ export function makePiece(
   }
   // With als and ccd pieces stay on their host.
   const room = ctx.options.byRow === true ? sizes[part] : Math.max(...sizes);
-  return pieces.make(part, sizes[part]!, room);
+  const at = pieces.make(part, sizes[part]!, room);
+  touch(ctx, at, sizes[part]!);
+  return at;
 }
 
 /** Allocates memory on the host of a part for its ids and counts. */
