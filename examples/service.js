@@ -49,7 +49,7 @@ export async function openService(folder, options = {}) {
   let model = await load(folder);
   const body = jsonSchemaOf(model);
   const counts = { predictions: 0, refused: 0, unusual: new Map() };
-  const app = Fastify(options);
+  const app = Fastify({ ajv: { customOptions: { allowUnionTypes: true } }, ...options });
 
   app.post('/predict', { schema: { body } }, (request) => {
     const row = request.body;
@@ -108,6 +108,7 @@ export async function openService(folder, options = {}) {
       throw new Error('the new model has other columns: start the service anew');
     }
     model = next;
+    app.log.info(`opened ${folder} again`);
   }
 
   return { app, reload };

@@ -3,6 +3,7 @@ import { cellOf, isNumbers, isUnknown, type Row } from '../anywhere/cells.ts';
 import { openRows } from '../anywhere/rows.ts';
 import { configError } from '../base/errors.ts';
 import { cellName, ownColumns, type FeatureColumn, type Schema } from '../data/table/schema.ts';
+import { isUnreadable } from './strict.ts';
 import { contentsOf } from './fitted.ts';
 import type { Seen } from '../models/explain/fields.ts';
 
@@ -109,8 +110,8 @@ function isBeyond({ least, most }: Seen, column: number, x: number): boolean {
 }
 
 /**
- * Columns of a row whose cells the training data did not have: numbers and dates beyond its least and largest, and
- * unknown categories. Missing cells do not count. Where such cells become frequent, the world has changed, and the
+ * Columns of a row whose cells the training data did not have: numbers and dates beyond its least and largest, texts that
+ * are neither, and unknown categories. Missing cells do not count. Where such cells become frequent, the world has changed, and the
  * model may be wrong.
  */
 export function unusualCells(model: object, row: object): readonly string[] {
@@ -123,8 +124,10 @@ export function unusualCells(model: object, row: object): readonly string[] {
   const numbers = openRows(schema, features)(row as Row);
   const unusual = schema.features.filter((feature) => {
     if ('words' in feature || feature.part !== undefined || feature.aside === true) return false;
-    if (!('categories' in feature)) return seen && isBeyond(seen, feature.to, numbers[feature.to]!);
-    return isUnknown(feature.categories, cellOf(row as Row, feature.name, 'row'));
+    const cell = cellOf(row as Row, feature.name, 'row');
+    if ('categories' in feature) return isUnknown(feature.categories, cell);
+    if (isUnreadable(feature, schema, cell)) return true;
+    return seen && isBeyond(seen, feature.to, numbers[feature.to]!);
   });
   return unusual.map(({ name }) => name);
 }

@@ -1,21 +1,33 @@
 // Strict checks of a service's rows: each must look like a row of the training data.
 import { cellOf, namesIn, valueOf, type Row } from '../anywhere/cells.ts';
 import { SystemError } from '../base/errors.ts';
-import type { FeatureColumn, Schema } from '../data/table/schema.ts';
+import { readerOf } from '../data/cells/read.ts';
+import { isMissing } from '../data/missing.ts';
+import type { Cell } from '../data/open/tables/cells.ts';
+import type { FeatureColumn, NumberColumn, Schema } from '../data/table/schema.ts';
 import { truthValues } from '../base/truths.ts';
 import { columnsIn } from './table-text.ts';
 
 export type RowChecks = {
-  /** Refuses columns and categories that the training data does not have, and texts in place of numbers. */
+  /** Refuses columns and categories that the training data does not have, texts in place of numbers, and unreadable dates. */
   readonly strict?: boolean;
 };
 
 type Check = (row: Row, place: string) => void;
 
+/** True for a text that a column of numbers or dates cannot read, and that is no mark of a missing cell. */
+export function isUnreadable(column: NumberColumn, schema: Schema, cell: Cell): boolean {
+  if (typeof cell !== 'string') return false;
+  const text = cell.trim();
+  const isGap = isMissing(text) || schema.missingValues?.includes(text) === true;
+  return !isGap && Number.isNaN(readerOf(column, schema)(text));
+}
+
 /** The rule for a cell of a column; undefined if any value is allowed. */
 function ruleOf(
   feature: FeatureColumn,
-): ((text: string, cell: unknown) => string | undefined) | undefined {
+  schema: Schema,
+): ((text: string, cell: Cell) => string | undefined) | undefined {
   if (feature.part !== undefined) return undefined;
   switch (feature.kind) {
     case 'number': {
@@ -35,6 +47,8 @@ function ruleOf(
       return (text) => (known.has(text) ? undefined : `one of ${some}`);
     }
     case 'date':
+      return (_, cell) =>
+        isUnreadable(feature, schema, cell) ? 'a date, such as 2021-03-04' : undefined;
     case 'words':
       return undefined;
   }
@@ -52,7 +66,7 @@ export function checkOf(
 /** @throws ERR_DATA `row.city must be one of …`, from the returned function */
 function strictCheck(schema: Schema): Check {
   const { features, leftOut, label } = schema;
-  const rules = features.map(ruleOf);
+  const rules = features.map((feature) => ruleOf(feature, schema));
   const others = [...leftOut, ...(label ? [label] : [])].map(({ name }) => name);
   return (row, place) => {
     const names = namesIn(row, schema);

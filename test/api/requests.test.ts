@@ -98,6 +98,18 @@ test('strict: unknown columns, unknown categories and texts in place of numbers 
   assert.equal(await model.predict([fine], strict), [model.predictOne(fine)]);
 });
 
+test('a date that cannot be read is unusual, and strict refuses it', async () => {
+  const dated = rows.map(({ old }, i) => ({ since: `2021-03-${10 + (i % 19)}`, old }));
+  const found = await new Logistic(options).fit(dated, 'old');
+  const wrong = { since: 'garbage' };
+  assert.equal(unusualCells(found, wrong), ['since']);
+  assert.match(await refusalOf(() => found.predictOne(wrong, { strict: true })), 'must be a date');
+  for (const since of ['2021-03-12', new Date('2021-03-12'), 'NA', null]) {
+    assert.equal(unusualCells(found, { since }), []);
+    assert.is(typeof found.predictOne({ since }, { strict: true }), 'boolean');
+  }
+});
+
 test('records within rows are columns, as in a file of JSON', async () => {
   const nested = rows.map(({ age, city, old }) => ({ home: { city, at: { age } }, old }));
   const found = await new Logistic(options).fit(nested, 'old');
