@@ -73,15 +73,29 @@ export function plotOf({ x, y }: Axes, box = usual) {
   };
 }
 
+/** Width of a digit beside an axis. */
+const digitWidth = 7;
+
+/** The numbers below an axis; every second one where all of them would touch. */
+function ticksBelow({ ticks }: Scale, across: (share: number) => number) {
+  const all = ticks.map(({ place, text }) => {
+    // The first and the last number stay within the axis, clear of the numbers of the other axis.
+    const anchor = place > 0.98 ? 'end' : place < 0.02 ? 'start' : 'middle';
+    const [x, width] = [across(place), digitWidth * text.length];
+    const from = x - width * { start: 0, middle: 0.5, end: 1 }[anchor];
+    return { text, x, anchor, from, to: from + width };
+  });
+  const touch = all.some(({ from }, i) => i > 0 && from < all[i - 1]!.to);
+  return touch ? all.filter((_, i) => i % 2 === 0) : all;
+}
+
 /** Both axes with their numbers and labels. */
 export function axesOf(axes: Axes, box = usual): string {
   const { across, up } = plotOf(axes, box);
   const { left, right, bottom } = box;
-  const below = axes.x.scale.ticks.map(({ place, text }) => {
-    // The first and the last number stay within the axis, clear of the numbers of the other axis.
-    const anchor = place > 0.98 ? 'end' : place < 0.02 ? 'start' : 'middle';
-    return textAt({ class: 'tick', x: across(place), y: bottom + 16, 'text-anchor': anchor }, text);
-  });
+  const below = ticksBelow(axes.x.scale, across).map(({ x, anchor, text }) =>
+    textAt({ class: 'tick', x, y: bottom + 16, 'text-anchor': anchor }, text),
+  );
   const beside = axes.y.scale.ticks.map(({ place, text }) => {
     const y = up(place);
     const line = element('line', { class: 'grid', x1: left, x2: right, y1: y, y2: y });

@@ -1,0 +1,18 @@
+// The axes of charts.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { axesOf } from '../../src/base/chart/frame.ts';
+import { linear } from '../../src/base/chart/scale.ts';
+
+function numbersBelow(to: number): readonly string[] {
+  const y = { scale: { ...linear({ from: 0, to: 1 }), ticks: [] } };
+  const drawn = axesOf({ x: { scale: linear({ from: 0, to }) }, y });
+  return Array.from(drawn.matchAll(/class="tick"[^>]*>([^<]*)/g), ([, text]) => text!);
+}
+
+test('chart: numbers below an axis that would touch are thinned out', () => {
+  assert.equal(numbersBelow(100), ['0', '20', '40', '60', '80', '100']);
+  assert.equal(numbersBelow(1e6), ['0', '400,000', '800,000']);
+});
+
+test.run();
