@@ -261,6 +261,17 @@ async function restoreRows(
   return { ...found, names };
 }
 
+/** Says where a spreadsheet would not open the file of predictions as its user expects. */
+function tellOfSpreadsheets({ out, as }: PredictJob, data: Dataset, { warn }: Session): void {
+  if (out === undefined) return;
+  if (/\.(xlsx?|ods)$/i.test(out)) {
+    warn(`${out} will be plain text, not a workbook: spreadsheets open --as csv --out FILE.csv`);
+  } else if (as === 'csv' && data.kind === 'samples' && data.schema?.decimal === ',') {
+    const remedy = 'the page of predict --page FILE.html saves them with semicolons';
+    warn(`${out} will have decimal points, and commas between cells: ${remedy}`);
+  }
+}
+
 /** Predictions need no groups. */
 const groupBy = () => undefined;
 
@@ -280,6 +291,7 @@ export const predictJob = (job: PredictJob, hooks: JobHooks): Promise<JobDone> =
         const how = { hooks, ids, values: 'ignored' as const, everyLine: true, ...terms };
         return withRows(job, applied, how, async ({ model, data }) => {
           const all = data as Dataset;
+          tellOfSpreadsheets(job, all, session);
           const parts = all.kind === 'corpus' ? [[0, all] as const] : partsOf(session.host, all);
           for (const [first, part] of parts) {
             const predictions =

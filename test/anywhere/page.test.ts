@@ -146,6 +146,40 @@ test('page: predictions, what decided them, and a file for spreadsheets', () => 
   assert.equal(answerNames(known, asked, 'churned'), ['churned (predicted)', 'chance of yes']);
 });
 
+test('page: the ends of an interval are saved beside the prediction', async () => {
+  await answerTo('$ perpetuum train lasso customers.csv --label months --interval 90 --out stay');
+  const card = JSON.parse(readFileSync('stay/model.json', 'utf8')) as object;
+  const asked = { model: openAny(card, readFileSync('stay/weights.safetensors')), wanted: -1 };
+  const table = {
+    names: ['plan', 'tickets', 'last_login_days', 'churned'],
+    rows: [['free', '3', '40', 'yes']],
+  };
+  const said = predictRow(asked, rowOf(table, table.rows[0]!));
+  const how = {
+    heads: answerNames(table, asked, 'months'),
+    order: [0],
+    decimal: ['.', '.'],
+  } as const;
+  const [head = '', line = ''] = csvOf(table, [said], how).split('\r\n');
+  assert.match(head, /,months,months low,months high$/);
+  const [value = 0, low = 0, high = 0] = line.replaceAll("'", '').split(',').slice(-3).map(Number);
+  assert.ok(low < value && value < high, line);
+});
+
+test('predict says where a spreadsheet would not open its file as expected', async () => {
+  const lines = Array.from({ length: 20 }, (_, i) => `${i},5;${2 * i},25`);
+  writeFileSync('german.csv', `size;price\n${lines.join('\n')}\n`);
+  await answerTo('$ perpetuum train lasso german.csv --out german');
+  const warningFor = async (line: string) =>
+    (await perpetuum(['predict', ...line.split(' ')], folder)).err;
+  assert.match(await warningFor('german german.csv --as csv --out all.csv'), 'with semicolons');
+  assert.match(
+    await warningFor('churn customers.csv --out all.xlsx'),
+    'plain text, not a workbook',
+  );
+  assert.not.match(await warningFor('churn customers.csv --as csv --out all.csv'), 'will have');
+});
+
 test('page: a model that has rows of its training data is written only with --yes', async () => {
   await answerTo('$ perpetuum train neighbours customers.csv --label churned --out near');
   const { code, err } = await perpetuum([

@@ -115,6 +115,8 @@ export type Said = {
   readonly text: string;
   /** Probability of the class of interest; if there is none, of the predicted class. */
   readonly chance?: number;
+  /** Low and high end of the interval, for models that have one. */
+  readonly ends?: readonly [low: string, high: string];
   /** True if the prediction failed; `text` has the reason. */
   readonly isWrong?: true;
 };
@@ -147,7 +149,12 @@ export function predictRow(asked: Asked, row: Row): Said {
   try {
     const value = model.predict(row);
     const chance = sharesOf(model, row)?.[classOf(asked, value)];
-    return { text: textOf(value), ...(chance !== undefined && { chance }) };
+    const range = model.interval?.(row);
+    return {
+      text: textOf(value),
+      ...(chance !== undefined && { chance }),
+      ...(range && { ends: [textOf(range.low), textOf(range.high)] }),
+    };
   } catch (error) {
     return { text: (error as Error).message, isWrong: true };
   }
@@ -190,6 +197,10 @@ export function answerNames(
   return [isTaken ? `${label} (predicted)` : label, chanceName(one)];
 }
 
+/** Names for the ends of the intervals, beside the column `answer`; none if the model has no intervals. */
+export const endNames = (answer: string, said: readonly Said[]): readonly string[] =>
+  said.some(({ ends }) => ends) ? [`${answer} low`, `${answer} high`] : [];
+
 type Decimal = '.' | ',';
 
 /**
@@ -216,14 +227,15 @@ export function csvOf(
     return isFraction ? `${whole}${wanted}${fraction}` : cell;
   };
   const hasChances = said.some((own) => own.chance !== undefined);
+  const endHeads = endNames(answer, said);
   const lines = order.map((row) => {
-    const { text, chance: share, isWrong } = said[row]!;
+    const { text, chance: share, ends = endHeads.map(() => ''), isWrong } = said[row]!;
     const cells = names.map((_, column) => rows[row]![column] ?? '').map(numberWith(own));
     const shown = share === undefined ? '' : String(Number(share.toPrecision(4)));
-    const found = [isWrong ? '' : text, ...(hasChances ? [shown] : [])];
+    const found = [isWrong ? '' : text, ...ends, ...(hasChances ? [shown] : [])];
     return [...cells, ...found.map(numberWith('.'))];
   });
-  return [[...names, answer, ...(hasChances ? [chance] : [])], ...lines]
+  return [[...names, answer, ...endHeads, ...(hasChances ? [chance] : [])], ...lines]
     .map((line) => `${line.map((cell) => csvCell(cell, false, separator)).join(separator)}\r\n`)
     .join('');
 }

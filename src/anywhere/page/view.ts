@@ -9,6 +9,7 @@ import { download } from './files.ts';
 import {
   answerNames,
   csvOf,
+  endNames,
   lateIn,
   predictRow,
   reasonsOf,
@@ -61,7 +62,7 @@ function summary(shown: Shown, said: readonly Said[]): string {
     const numbers = right.map(({ text }) => Number(text)).filter((x) => !Number.isNaN(x));
     if (numbers.length === 0) return `${rows}.${failed}`;
     const mean = numbers.reduce((sum, x) => sum + x, 0) / numbers.length;
-    return `${rows}, ${Number(mean.toPrecision(4)).toLocaleString('en')} on average.${failed}`;
+    return `${rows}, ${Number(mean.toPrecision(4)).toLocaleString()} on average.${failed}`;
   }
   const counts = new Map<string, number>();
   for (const { text } of right) counts.set(text, (counts.get(text) ?? 0) + 1);
@@ -113,10 +114,15 @@ function saidColumns(shown: Shown, table: Table, said: readonly Said[]): readonl
   return [
     {
       name: answer,
-      class: 'said',
+      class: hasClasses(shown) ? 'said' : 'said number',
       text: (row) => texts[row]!,
       values: hasClasses(shown) ? texts : texts.map((text) => (text === '' ? NaN : Number(text))),
     },
+    ...endNames(answer, said).map((name, end) => {
+      const ends = said.map((own) => own.ends?.[end] ?? '');
+      const values = ends.map((text) => (text === '' ? NaN : Number(text)));
+      return { name, class: 'number', text: (row: number) => ends[row]!, values };
+    }),
     ...(hasChances
       ? [
           {
