@@ -2,6 +2,7 @@
 import { dayText } from '../base/day-text.ts';
 import { printable } from '../base/printable.ts';
 import { lossWords } from './losses.ts';
+import type { Costs } from './operating-point.ts';
 import type { ClassReport, Decile, NumberReport, OneClass, Report } from './report.ts';
 
 export const percent = (share: number | null) =>
@@ -50,12 +51,31 @@ export function findsText(report: ClassReport): string | undefined {
   return `${found}; of ${countText(said)} that it calls ${name}, ${countText(right)} are.`;
 }
 
+/** The cost of a model's mistakes, beside that of always giving the cheaper answer. */
+export function costText(report: ClassReport, { missed, falseAlarm }: Costs): string | undefined {
+  const wanted = report.classes.find(({ label }) => label === report.wanted);
+  if (wanted === undefined) return undefined;
+  const { rows, said, right } = wanted;
+  const cost = missed * (rows - right) + falseAlarm * (said - right);
+  const [never, always] = [missed * rows, falseAlarm * (report.rows - rows)];
+  const guess = `${always < never ? 'always' : 'never'} saying "${nameOf(wanted)}"`;
+  return `Its mistakes cost ${short(cost)}; ${guess} would cost ${short(Math.min(never, always))}.`;
+}
+
+/** Standard deviations by which chance hardly ever lowers a count of rows. */
+const chanceDeviations = 4;
+
 /** The share of the rows that lies in the intervals of a model, as a sentence. */
 export function intervalText({ interval, rows }: NumberReport): string | undefined {
   if (interval === undefined) return undefined;
   const { percent: asked, inside, meanWidth } = interval;
   const found = `${countText(inside)} of ${rowsText(rows)} (${percent(inside / rows)})`;
-  return `Intervals for ${asked} % hold ${found}, ${short(meanWidth)} wide on average.`;
+  const share = asked / 100;
+  const isTooFew = inside < rows * share - chanceDeviations * Math.sqrt(rows * share * (1 - share));
+  const doubt = isTooFew
+    ? ' That is too few: these rows may differ from those of the training.'
+    : '';
+  return `Intervals for ${asked} % hold ${found}, ${short(meanWidth)} wide on average.${doubt}`;
 }
 
 /** Keeps a number together with its sign and its unit, for pages. */

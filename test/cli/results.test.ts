@@ -69,6 +69,16 @@ const churned = reportOf(
   ],
 );
 
+test('train: with --cost, what its mistakes cost beside the cheaper plain guess', () => {
+  const unseen = heldBack({ ...churned, wanted: 'yes' } as typeof churned);
+  // 157 are missed, and 58 are false alarms; 541 are "no".
+  assert.match(
+    train({ unseen }, 'train mlr a --cost fn=5,fp=1'),
+    'cost 843; always saying "yes" would cost 541.',
+  );
+  assert.not.match(train({ unseen }), 'cost');
+});
+
 test('train: two classes beside a plain guess, and what comes next', () => {
   const text = train({ learnt: { rows: 4000, columns: 7, label }, unseen: heldBack(churned) });
   assert.is(
@@ -139,7 +149,10 @@ test('train: a rare class is told by its rows and its ranking, not by the share 
   };
   assert.match(judged(6, 0), /Only 6 rows of these are "yes": too few .* --cross-validate 5 tries/);
   assert.not.match(judged(6, 0, 5), '--cross-validate');
-  assert.match(judged(60, 0.2), /curve 1.00\), but few .* --cost fn=10,fp=1 --positive yes says/);
+  assert.match(
+    judged(60, 0.2),
+    /curve 1.00\), but gives few .* --cost fn=10,fp=1 --positive yes says/,
+  );
   assert.match(judged(60, 0), 'the columns seem to say nothing');
 });
 
@@ -248,7 +261,10 @@ How good is it on rows that it has not seen? --test 20% holds some back.
 
 test('train: rows of a file, parts that differ, an end that came early', () => {
   const folds = { ...heldBack(churned), folds: 5, metric: 'accuracy', scores: [0.7, 0.76, 0.71] };
-  assert.match(train({ unseen: folds }), 'Accuracy from 70.0 % to 76.0 % in 5 parts, each tried');
+  assert.match(
+    train({ unseen: folds }),
+    'Tested 5 times, each on another part of the rows: accuracy 70.0 % to 76.0 %',
+  );
   const files = { ...heldBack(churned), from: 'files' as const };
   assert.match(train({ unseen: files }, 'train mlr a --test b.csv'), 'of 800 rows of b.csv;');
   assert.match(train({ stoppedEarly: 'SIGTERM' }), 'Ended by SIGTERM, after 9 passes.');

@@ -38,6 +38,16 @@ test('report: the plain guess for dates is a date', () => {
   );
 });
 
+test('report: intervals that hold far too few rows are doubted', () => {
+  const truth = Array.from({ length: 100 }, (_, i) => i);
+  const textFor = (inside: number) => {
+    const ends = { percent: 90, low: truth.map(() => 0), high: truth.map(() => inside - 1) };
+    return intervalText(judgeNumbers(truth, truth, { ends })!) ?? '';
+  };
+  assert.match(textFor(72), 'too few');
+  assert.not.match(textFor(85), 'too few');
+});
+
 test('report: intervals hold the rows whose number lies in them', () => {
   const ends = { percent: 50, low: [0, 2, 3, 9], high: [1, 4, 3.5, 10] };
   const report = judgeNumbers([1, 5, 3.2, NaN], [0.5, 3, 3.2, 9.5], { ends });

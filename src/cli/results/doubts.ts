@@ -28,7 +28,7 @@ function doubtOf({ report, others, learntFrom, folds }: Unseen, label: string): 
   if (uneven !== undefined) return uneven;
   if (isGuess(report)) {
     const text = `That is no better than the plain guess: the columns seem to say nothing about ${what}.`;
-    return { text };
+    return { text, remedy: '--label NAME predicts another column.' };
   }
   if (others !== undefined || !isAlmostPerfect(report)) return undefined;
   return {
@@ -55,7 +55,7 @@ function rareDoubt(report: ClassReport, folds = 1): Doubt | undefined {
     return folds > 1 ? { text } : { text, remedy: '--cross-validate 5 tries it on all rows.' };
   }
   if (auc === null || auc < leastArea || 2 * right > rows) return undefined;
-  const found = `It tells rows apart (area under the ROC curve ${auc.toFixed(2)}), but few are likelier than not to be ${name}`;
+  const found = `It ranks rows usefully (area under the ROC curve ${auc.toFixed(2)}), but gives few a chance of ${name} above 50 %`;
   const remedy = `--cost fn=10,fp=1 --positive ${shellText(printable(label))}`;
   const does = 'says that missing one is worse than a false alarm, and finds more.';
   return { text: `${found}.`, remedy: `${remedy} ${does}` };

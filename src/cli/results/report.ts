@@ -62,7 +62,7 @@ function numbersText(report: NumberReport, details: boolean): string {
   const head = `${half} ${squaresText(report)}\n${ranges ? `${ranges}\n` : ''}`;
   const rows = errorRows(report);
   if (!details || rows.length < 2) return head;
-  return `${head}\n${tableText([['true value', 'rows', 'off by', 'on average too'], ...rows])}`;
+  return `${head}\n${tableText([['true value', 'rows', 'off by', 'too high or low'], ...rows])}`;
 }
 
 /** `which`: describes the rows. */

@@ -18,7 +18,7 @@ import type { Stall } from '../../models/contract/options.ts';
 import { isSign, metricName, settings } from '../../watch/reading/progress.ts';
 import { wrapped, type Look, block, metricRows } from './aligned.ts';
 import { doubtsOf } from './doubts.ts';
-import { countText } from '../../judging/words.ts';
+import { costText, countText } from '../../judging/words.ts';
 import { rankingText, withoutRanking } from './ranking.ts';
 import { reportText, targetsText } from './report.ts';
 import { clustersText } from './clusters.ts';
@@ -124,8 +124,13 @@ function spreadText({ folds = 1, metric = '', scores = [] }: Unseen): string {
     metric === 'accuracy' ? `${(100 * score).toFixed(1)} %` : String(Number(score.toPrecision(2))),
   );
   if (range[0] === range[1]) return '';
-  const name = metricName(metric).replace(/^a/, 'A');
-  return `${name} from ${range.join(' to ')} in ${folds} parts, each tried by a model of the others.\n`;
+  return `Tested ${folds} times, each on another part of the rows: ${metricName(metric)} ${range.join(' to ')}.\n`;
+}
+
+/** With --cost a model is to be cheap, not right. */
+function costLine({ report }: Unseen, { wish }: TrainJob): string {
+  const text = wish?.costs && report?.kind === 'classes' && costText(report, wish.costs);
+  return text ? `${text}\n` : '';
 }
 
 /** A user's program: other commands do not apply, and its objective has its own meaning. */
@@ -262,7 +267,8 @@ export function trainingText(
       ? seenText(done, job) + unseenText(done)
       : reportText(unseen.report, { width, details, which: whichRows(unseen, job) }) +
         wrapped(
-          spreadText(unseen) +
+          costLine(unseen, job) +
+            spreadText(unseen) +
             doubtsOf(unseen, done.learnt?.label?.name)
               .map(({ text, remedy = '' }) => `\n${`${text} ${remedy}`.trim()}\n`)
               .join(''),

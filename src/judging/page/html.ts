@@ -13,6 +13,7 @@ import {
   percent,
   scoresText,
   short,
+  intervalText,
   squaresText,
   unbroken,
   unknownText,
@@ -119,11 +120,11 @@ probabilities.${some}</p></section>`;
 
 function numbersPart(report: NumberReport, curves: NumberCurves): string {
   const half = `Half of the rows are off by less than ${short(report.medianAbsoluteError)}.`;
-  const heads = ['true number', 'rows', 'off by', 'on average too'];
+  const heads = ['true number', 'rows', 'off by', 'too high or low'];
   return `<section><h2>Where it errs</h2>
 <div class="charts">${numbersChart(curves)}${errorsChart(curves.errors)}</div></section>
 <section><h2>By the size of the true number</h2>${tableOf('Errors', heads, errorRows(report))}
-<p class="note">${half} ${squaresText(report)}</p></section>`;
+<p class="note">${half} ${squaresText(report)} ${intervalText(report) ?? ''}</p></section>`;
 }
 
 /** @returns text of an HTML file */
