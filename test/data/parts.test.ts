@@ -157,7 +157,7 @@ test('rows that sum up others are left out, by their names', async () => {
   assert.is((await samplesOf(host, [path], { labels: 'none', like: train })).rows, ROWS);
 });
 
-test('dates later than the training data are noted, except in evaluations', async () => {
+test('dates later than the training data are noted, in evaluations, too', async () => {
   const rowOf = (from: number) => (i: number) => ({
     sent: moment(from + i)
       .toISOString()
@@ -171,7 +171,7 @@ test('dates later than the training data are noted, except in evaluations', asyn
     '';
   assert.match(await notes(behind), /"sent" has dates up to 2022-01-31, .* ends on 2021-12-18/);
   assert.is(await notes(before), '');
-  assert.is(await notes(behind, { compared: true }), '');
+  assert.is(await notes(behind, { compared: true }), await notes(behind));
 });
 
 test('a date to predict is a number of days', async () => {

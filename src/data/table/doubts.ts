@@ -44,20 +44,19 @@ export function tallied(
   return [...all.values()];
 }
 
+const asDays = 'train with "days ago", as of the day when each table was written';
+
 /** Notes on columns of dates: rows of later files lie beyond the dates that a model learns from. */
-export function dateNotes(cells: readonly Tallied[], { compared, like }: SamplesOptions): string[] {
-  if (compared === true) return [];
+export function dateNotes(cells: readonly Tallied[], { like }: SamplesOptions): string[] {
   return cells.flatMap(({ feature, largest }): string[] => {
     if (feature.kind !== 'date' || feature.part !== undefined) return [];
     if (like === undefined) {
       const rule = `has dates up to ${dayText(largest)}, and new rows will have later ones`;
-      const remedy = 'the days from it to the date of the export make a better column';
-      return [`${nameOf(feature)} ${rule}: ${remedy}`];
+      return [`${nameOf(feature)} ${rule}, whose predictions may drift: ${asDays}`];
     }
     if (feature.last === undefined || !(largest > feature.last)) return [];
     const found = `has dates up to ${dayText(largest)}, the training data ends on ${dayText(feature.last)}`;
-    const remedy = 'train with the days from it to the date of the export';
-    return [`${nameOf(feature)} ${found}: predictions may be far off; ${remedy}`];
+    return [`${nameOf(feature)} ${found}: predictions may be far off; ${asDays}`];
   });
 }
 
