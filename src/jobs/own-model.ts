@@ -101,6 +101,14 @@ async function runOwn(
   return { objective, metrics, converged: null, passes: passes ?? 0, run };
 }
 
+/** The reason why a program's model is not tried on --test; undefined if it is. */
+function whyUnscored({ program }: Own, isShared: boolean): string | undefined {
+  if (program.scorer === undefined) return '--test is not scored: the program has no predict';
+  return isShared
+    ? '--test is not scored: with cacheRows no host has all rows; use evaluate'
+    : undefined;
+}
+
 async function train(
   session: Session,
   own: Own,
@@ -110,6 +118,9 @@ async function train(
   const { data, test } = request;
   const options = optionsOf(own, request.options);
   remarkOnLabels(session, data, declaredBy(program).labels);
+  const isShared = session.world.size > 1 && hasCachedTable(own, data, request.options);
+  const known = whyUnscored(own, isShared);
+  if (test !== undefined && known !== undefined) session.warn(known);
   const { run, metrics, ...end } = await runOwn(session, own, { request, options });
   await unhurried(remarkOnRun(session, run), session.signal);
   const tables = await unhurried(tensorsOf(session, run), session.signal);
@@ -118,14 +129,10 @@ async function train(
     facts: { ...factsOf(data), options, program: origin.path, programHash: origin.hash },
     tensors: [...tables, ...(data.kind === 'ratings' ? idTensors(data) : [])],
   };
-  if (test !== undefined && program.scorer === undefined) {
-    session.warn('--test is not scored: the program has no predict');
-  }
-  const isShared = isSpread(trained);
-  if (test !== undefined && isShared) {
-    session.warn('--test is not scored: with cacheRows no host has all rows; use evaluate');
-  }
-  const isTested = test !== undefined && program.scorer !== undefined && !isShared;
+  // A table may get its cacheRows by rows that the program has read meanwhile.
+  const unscored = whyUnscored(own, isSpread(trained));
+  if (test !== undefined && unscored !== undefined && unscored !== known) session.warn(unscored);
+  const isTested = test !== undefined && unscored === undefined;
   const tested = isTested ? await evaluate(session, own, { trained, data: test }) : {};
   return {
     trained,
