@@ -84,18 +84,11 @@ function settingsOf(options: LaunchOptions): Settings {
  * @throws ERR_CONFIG when the package for other hosts cannot be read; nothing was started then.
  */
 export function launch(options: LaunchOptions): Promise<number> {
-  const { plan, renderer, job, deadlineMs } = options;
+  const { plan, renderer, job, deadlineMs, spread } = options;
   const settings = settingsOf(options);
   const machine = machineOf(options);
   const informant = new Informant(options.watcher);
-  const audience = {
-    informant,
-    renderer,
-    job,
-    speaks: true,
-    head: () => '',
-    spread: options.spread,
-  };
+  const audience = { informant, renderer, job, speaks: true, head: () => '', spread };
 
   return new Promise((resolve) => {
     const listener: Listener = {

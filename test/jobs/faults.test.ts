@@ -222,8 +222,9 @@ function testOf(begin: () => Promise<void>) {
   const turn = starts.push(begin) - 1;
   return () => {
     for (const next of starts.slice(begun.length, turn + lanes)) {
-      begun.push(next());
-      begun.at(-1)!.catch(() => undefined);
+      const running = next();
+      running.catch(() => undefined);
+      begun.push(running);
     }
     return begun[turn];
   };

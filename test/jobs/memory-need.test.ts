@@ -209,7 +209,12 @@ test('memory need: a model that spreads asks for more processes when its host is
   const arena = openArena(createMemory(layout.bytes), layout, true);
   const whole = layout.bytes + limits.processBytes;
   const hostsFor = (wanted: number, { model = 'lda', size = 1, here = 4, most = 20 } = {}) => {
-    const job = { data: ['texts'], options: {}, memory: (most * whole) / size, cluster: { hostsHere: here } };
+    const job = {
+      data: ['texts'],
+      options: {},
+      memory: (most * whole) / size,
+      cluster: { hostsHere: here },
+    };
     const asked = {
       job: job as unknown as TrainJob,
       model: resolved(model),
