@@ -3,7 +3,7 @@
 import { promisify } from 'node:util';
 import { deflate, inflate } from 'node:zlib';
 import { SystemError } from '../../../base/errors.ts';
-import type { Session } from '../../contract/model.ts';
+import type { Session, TrainedModel } from '../../contract/model.ts';
 
 export async function packCounts({ host }: Session, at: number, items: number): Promise<string> {
   // A copy, since zlib does not accept shared memory.
@@ -21,6 +21,22 @@ async function unpack(name: string, text: string, size: number): Promise<Buffer>
   throw new SystemError('ERR_CHECKPOINT', `${rule}: train and save the model again`);
 }
 
+/** Unpacked bytes by the facts of their model: a service needs them for each user, and they may be megabytes. */
+const unpacked = {
+  userRated: new WeakMap<object, Buffer>(),
+  itemRatings: new WeakMap<object, Buffer>(),
+};
+
+async function unpackOnce(
+  { facts }: TrainedModel,
+  name: keyof typeof unpacked,
+  size: number,
+): Promise<Buffer> {
+  const bytes = unpacked[name].get(facts) ?? (await unpack(name, facts[name] as string, size));
+  unpacked[name].set(facts, bytes);
+  return bytes;
+}
+
 /** Packs a byte for each user: 1 if the user has ratings. */
 export async function packRated({ host }: Session, counts: number, users: number): Promise<string> {
   // A loop, since `from` with a function would first copy the counts to a list.
@@ -31,11 +47,16 @@ export async function packRated({ host }: Session, counts: number, users: number
   return (await promisify(deflate)(rated)).toString('base64');
 }
 
-export const ratedOf = (text: string, users: number) => unpack('userRated', text, users);
+export const ratedOf = (trained: TrainedModel, users: number) =>
+  unpackOnce(trained, 'userRated', users);
 
 /** Copies the counts into the arena, and returns their place. @throws ERR_CHECKPOINT if they are of another model */
-export async function placeCounts({ host }: Session, text: string, items: number): Promise<number> {
-  const bytes = await unpack('itemRatings', text, items * 4);
+export async function placeCounts(
+  { host }: Session,
+  trained: TrainedModel,
+  items: number,
+): Promise<number> {
+  const bytes = await unpackOnce(trained, 'itemRatings', items * 4);
   const at = host.arena.allocate(bytes.length);
   host.arena.u8.set(bytes, at);
   return at;

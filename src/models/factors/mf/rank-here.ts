@@ -105,7 +105,7 @@ async function popularOf(session: Session, trained: TrainedModel, seen: Ratings)
   const { i32 } = session.host.arena;
   const { itemRatings } = trained.facts as { readonly itemRatings?: string };
   if (itemRatings !== undefined) {
-    const at = (await placeCounts(session, itemRatings, items)) / 4;
+    const at = (await placeCounts(session, trained, items)) / 4;
     return byPopularity(i32.subarray(at, at + items));
   }
   const counts = new Int32Array(items);

@@ -17,7 +17,7 @@ import type {
   Session,
   TrainedModel,
 } from '../../contract/model.ts';
-import { bufferOf, runHere } from '../../contract/run.ts';
+import { runHere } from '../../contract/run.ts';
 import { rowsHere } from '../../contract/windows.ts';
 import { placeCounts, ratedOf } from './counts.ts';
 import { solveNewcomers, sumNewcomers } from './newcomers.ts';
@@ -59,32 +59,50 @@ const foundAt = ({ i32, f32 }: Arena, at: number, top: number, count: number): R
     score: f32[at / 4 + top + i]!,
   }));
 
-export const mfRecommend = defineProgram<MfRecommendOptions, PartitionWork, number>({
+/** Places of the lists of all users and of their lengths, and of scratch. */
+type Search = Readonly<Record<'found' | 'counts' | 'scratch', number>>;
+
+const scratchBytes = ({ size, top }: MfRecommendOptions) => align(size, 16) + top * 4 + 16;
+
+/** Writes the list of user number `k`. */
+function search(
+  tools: Pick<Session['host'], 'arena' | 'kernels'>,
+  { size, ranking, ratings, rare, top, users }: MfRecommendOptions,
+  { found: lists, counts, scratch: marks, k }: Search & { readonly k: number },
+): void {
+  const { arena, kernels } = tools;
+  const { user, known } = users[k]!;
+  const same = marks + align(size, 16);
+  arena.u8.copyWithin(marks, rare, rare + size);
+  for (const item of known) arena.u8[marks + item] = 1;
+  const found = lists + k * foundBytes(top);
+  const own = ranking.users + user * ranking.rowBytes;
+  const count = kernels.mf_top(size, ranking.rowBytes, top, marks, own, ranking.items, found);
+  arena.i32[counts / 4 + k] = count;
+  // Predicted ratings take the places of the scores.
+  arena.i32.fill(user, same / 4, same / 4 + count);
+  const asked = { count, user: same, item: found, value: 0 };
+  predictRatings(tools, ratings, asked, {
+    out: found + top * 4,
+    sums: 0,
+  });
+}
+
+export const mfRecommend = defineProgram<
+  MfRecommendOptions & Omit<Search, 'scratch'>,
+  PartitionWork,
+  number
+>({
   name: 'mf-recommend',
   tables: () => [],
   clocks: () => 1,
-  buffers: ({ options: { users, top } }) => [
-    { name: 'found', bytes: users.length * foundBytes(top) },
-    { name: 'counts', bytes: users.length * 4 },
-  ],
-  start: (ctx) => ctx.arena.allocate(align(ctx.options.size, 16) + ctx.options.top * 4 + 16),
+  start: (ctx) => ctx.arena.allocate(scratchBytes(ctx.options)),
   push(ctx, { partition }) {
-    const { kernels, arena, options, state: marks } = ctx;
-    const { size, ranking, ratings, rare, top, users } = options;
-    const same = marks + align(size, 16);
+    const { options, state: scratch } = ctx;
+    const { found, counts, users } = options;
     for (let k = partition; k < users.length; k += ctx.partitions) {
       ctx.poll();
-      const { user, known } = users[k]!;
-      arena.u8.copyWithin(marks, rare, rare + size);
-      for (const item of known) arena.u8[marks + item] = 1;
-      const found = ctx.buffer('found') + k * foundBytes(top);
-      const own = ranking.users + user * ranking.rowBytes;
-      const count = kernels.mf_top(size, ranking.rowBytes, top, marks, own, ranking.items, found);
-      arena.i32[ctx.buffer('counts') / 4 + k] = count;
-      // Predicted ratings take the places of the scores.
-      arena.i32.fill(user, same / 4, same / 4 + count);
-      const asked = { count, user: same, item: found, value: 0 };
-      predictRatings(ctx, ratings, asked, { out: found + top * 4, sums: 0 });
+      search(ctx, options, { found, counts, scratch, k });
     }
   },
 });
@@ -99,7 +117,7 @@ async function rareItems(session: Session, trained: TrainedModel, least: number)
     const rule = 'the model was saved without the number of ratings of its items';
     throw new SystemError('ERR_CONFIG', `--min-ratings: ${rule}; train and save it again`);
   }
-  const counts = itemRatings === undefined ? 0 : await placeCounts(session, itemRatings, items);
+  const counts = itemRatings === undefined ? 0 : await placeCounts(session, trained, items);
   if (counts !== 0) kernels.mf_rare(items, Math.max(least, 1), counts, marks);
   else if (bias) kernels.mf_rare(items, 1, tensorAt(trained, 'itemBias'), marks);
   else arena.wipe(marks, items);
@@ -184,10 +202,9 @@ async function ratedUsers(
   trained: TrainedModel,
 ): Promise<(user: number) => boolean> {
   const { users } = factsOf(trained);
-  const { userRated } = trained.facts as { readonly userRated?: string };
   if (trained.tensors.some(({ name }) => name === 'userIds')) return () => true;
-  if (userRated !== undefined) {
-    const rated = await ratedOf(userRated, users);
+  if (trained.facts['userRated'] !== undefined) {
+    const rated = await ratedOf(trained, users);
     return (user) => rated[user] === 1;
   }
   const own = trained.tensors.filter(({ name }) => name === 'users' || name === 'userBias');
@@ -267,9 +284,22 @@ export async function recommend(
     users: users.filter(({ user }) => user >= 0),
     top: most,
   };
-  const data: Ratings = { ...noRatings, users: size, items };
-  const partitions = session.host.threads;
-  const done = await runHere(session, mfRecommend, { data, partitions, options });
+  const lists = {
+    found: arena.allocate(options.users.length * foundBytes(most)),
+    counts: arena.allocate(options.users.length * 4),
+  };
+  if (options.users.length === 1) {
+    // One user, as a service asks, takes less time than to ask a thread.
+    search(session.host, options, {
+      ...lists,
+      scratch: arena.allocate(scratchBytes(options)),
+      k: 0,
+    });
+  } else {
+    const data: Ratings = { ...noRatings, users: size, items };
+    const partitions = session.host.threads;
+    await runHere(session, mfRecommend, { data, partitions, options: { ...options, ...lists } });
+  }
   const strangers = users.filter(({ user }) => user < 0);
   const left = strangers.reduce((high, { known }) => Math.max(high, known.length), 0);
   const liked =
@@ -283,8 +313,8 @@ export async function recommend(
       return { known: false, items: liked.filter(({ item }) => !leftOut.has(item)).slice(0, top) };
     }
     const k = found++;
-    const count = arena.i32[bufferOf(done, 'counts') / 4 + k]!;
-    const at = bufferOf(done, 'found') + k * foundBytes(most);
+    const count = arena.i32[lists.counts / 4 + k]!;
+    const at = lists.found + k * foundBytes(most);
     return { known: true, items: foundAt(arena, at, most, count) };
   });
 }
