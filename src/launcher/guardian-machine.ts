@@ -74,6 +74,8 @@ export type GuardianConfig = {
   readonly keepsStates: boolean;
   /** The job runs a user's module: its faults are reported as that program's. */
   readonly ownProgram: boolean;
+  /** The host is one of several, and not rank 0: it may train without ever reporting a clock. */
+  readonly follows?: boolean;
 };
 
 type Progress = Extract<JobEvent, { kind: 'progress' }>;
@@ -266,7 +268,7 @@ export class GuardianMachine {
 
   /** Describes the progress of the job. */
   #where(): string {
-    const { activity } = this.#config;
+    const { activity, follows = false } = this.#config;
     if (this.#phase === 'starting') return 'while starting';
     if (this.#progress) {
       const { clock, values } = this.#progress;
@@ -277,9 +279,8 @@ export class GuardianMachine {
       const { bytesDone, bytesTotal } = this.#loading;
       return `while loading, ${bytesText(bytesDone)} of ${bytesText(bytesTotal)} read`;
     }
-    return this.#loading
-      ? `while ${activity}, before the first clock since its start`
-      : 'while loading';
+    if (!this.#loading) return 'while loading';
+    return `while ${activity}${follows ? '' : ', before the first clock since its start'}`;
   }
 
   #unsaved(): string {

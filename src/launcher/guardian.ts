@@ -67,13 +67,14 @@ function meet(party: Party, event: JobEvent, refuse: (thrown: unknown) => void):
   if (event.kind === 'load') party.close();
 }
 
-function machineOf({ job, deadlineMs }: GuardianOptions): GuardianMachine {
+function machineOf({ job, deadlineMs, party }: GuardianOptions): GuardianMachine {
   return new GuardianMachine({
     deadlineMs,
     silentTicksMax: limits.hostSilenceMs / limits.aliveMs,
     activity: activities[job.command],
     ownProgram: job.command === 'train' && isProgramPath(job.model),
     keepsStates: job.command === 'train' && job.checkpoint !== undefined,
+    follows: (party?.told.rank ?? 0) > 0,
   });
 }
 

@@ -543,6 +543,14 @@ for (const [name, inputs, outputs, changes] of paths) {
   test(`guardian: ${name}`, () => assert.equal(run(inputs, changes), [...outputs]));
 }
 
+test('guardian: a rank that reports no clocks is not said to be before its first', () => {
+  const said = (follows: boolean) =>
+    run([ready, loaded, gone(null, 'SIGKILL')], { follows }).join();
+  assert.match(said(false), 'while training, before the first clock');
+  assert.match(said(true), 'while training');
+  assert.not.match(said(true), 'first clock');
+});
+
 // Counts the machine's outputs, independent of its own state.
 test('guardian: in every order of inputs it exits at most once, and last', () => {
   const inputs = [ready, progress, done, dataFault, signal('SIGINT'), deadline, outputClosed];
