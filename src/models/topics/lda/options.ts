@@ -47,7 +47,12 @@ export const options = {
   }),
   window: number(
     'documents that rotation samples before the next, by memory, of all hosts together',
-    { default: 64, above: 0, max: 1e6, placeholder: 'MIB' },
+    {
+      above: 0,
+      max: 1e6,
+      placeholder: 'MIB',
+      defaultText: '64, or 1 for each 1,024 words if that is more',
+    },
   ),
   particles: integer(
     'perplexity left to right with so many particles (slow); 0: by document completion',
@@ -81,12 +86,19 @@ function samplerFor(
 }
 
 /**
+ * MiB of a window without --window: 64 tokens for each word, or more. Each window goes over the counts of all words, and
+ * several hosts send them round, which for fewer tokens takes longer than sampling.
+ */
+const usualWindow = (words: number): number =>
+  Math.max(64, (64 * windowTokenBytes * words) / 2 ** 20);
+
+/**
  * The number of windows. It affects the result, so it must not depend on the number or the memory of the hosts. Each
  * window of a part also has a place for each word: windows smaller than twice these places would save nothing.
  */
 function windowsOf({ data, options: given }: LdaRequest, partitions: number): number {
   const least = 2 * partitions * (data.words + 1) * 4;
-  const bytes = Math.max(given.window * 2 ** 20, least);
+  const bytes = Math.max((given.window ?? usualWindow(data.words)) * 2 ** 20, least);
   const most = Math.min(windowsMax, Math.ceil(data.documents / partitions));
   return Math.max(1, Math.min(most, Math.ceil((data.tokens * windowTokenBytes) / bytes)));
 }
