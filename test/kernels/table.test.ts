@@ -85,7 +85,7 @@ onEveryBuild('table: numbers of any length are numbers, whatever stands around t
   const plan = lab.input(Int32Array.from([...skip, ...steps]));
   const [known, labels] = [lab.output(zeros(64 + 16 * 4)), lab.output(zeros(128 * 1024))];
   const [tallies, target] = [lab.output(zeros(4 * 96)), lab.output(zeros(numbers.length * 4))];
-  const [x, ids] = [lab.output(zeros(numbers.length * 16)), lab.output(zeros(numbers.length * 8))];
+  const [x, ids] = [lab.output(zeros(numbers.length * 16)), lab.output(zeros(numbers.length * 16))];
   const encoded = kernels.table_encode(
     at,
     at + text.length,
