@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { programOptions, type LdaRequest } from '../../src/models/topics/lda/options.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import type { ModelOptions } from '../../src/models/contract/options.ts';
 import { models, trainable } from '../helpers/registry.ts';
@@ -265,7 +264,6 @@ const apart = [
   'neighbours neighbours',
   'sparse-coding nonzeros',
   'lda title',
-  'lda window',
   'medlda title',
   'auto budget',
   'auto by',
@@ -339,19 +337,6 @@ test('pairs without ratings are implicit, and als learns from them', async () =>
 
 test('the title of a page of topics, without one', () => {
   assert.is(pageOf({ page: 'a.html', title: undefined })?.title, 'Topics');
-});
-
-test('lda --window: 64, or 1 for each 1,024 words if that is more', () => {
-  const windowsFor = (words: number, window?: number) => {
-    const data = { words, tokens: 2 ** 26, documents: 2 ** 20 };
-    const options = { topics: 10, sampler: 'exact', window };
-    return programOptions({ data, options } as unknown as LdaRequest, 8).windows;
-  };
-  assert.equal([windowsFor(1000), windowsFor(2 ** 16)], [16, 16]);
-  assert.equal(
-    [windowsFor(2 ** 18), windowsFor(2 ** 18, 256), windowsFor(2 ** 18, 64)],
-    [4, 4, 16],
-  );
 });
 
 test.run();

@@ -3,6 +3,7 @@
 import { rmSync, truncateSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { programOptions, type LdaRequest } from '../../../src/models/topics/lda/options.ts';
 import type { Corpus } from '../../../src/data/dataset.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { withCluster } from '../../helpers/joined-hosts.ts';
@@ -173,6 +174,18 @@ test('lda: a file that is cut off or gone while training says so', async () => {
       }),
     );
   }
+});
+
+test('lda: a window has 64 tokens for each word, unless a small one is asked for', () => {
+  const windowsFor = (words: number, window: number) => {
+    const data = { words, tokens: 2 ** 26, documents: 2 ** 20 };
+    const asked = { data, options: { topics: 10, sampler: 'exact', window } };
+    return programOptions(asked as unknown as LdaRequest, 8).windows;
+  };
+  assert.equal(
+    [windowsFor(2 ** 16, 64), windowsFor(2 ** 18, 64), windowsFor(2 ** 18, 32)],
+    [16, 4, 32],
+  );
 });
 
 test.run();

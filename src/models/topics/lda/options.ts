@@ -11,6 +11,12 @@ const defaultAlphaSum = 10;
 const topicsMax = 1_000_000;
 /** Approximate bytes of a window for each token: its place, its topic, and its share of a document. */
 const windowTokenBytes = 16;
+const usualWindow = 64;
+/**
+ * Least tokens of a window for each word, unless --window is below the usual. Each window goes over the counts of all
+ * words, and several hosts send them round, which for fewer tokens takes longer than sampling.
+ */
+const wordTokens = 64;
 const windowsMax = 65_536;
 /** From this number of topics in a document on, sampling by proposals takes half the time of exact draws. */
 const proposedTopicsMin = 800;
@@ -47,12 +53,7 @@ export const options = {
   }),
   window: number(
     'documents that rotation samples before the next, by memory, of all hosts together',
-    {
-      above: 0,
-      max: 1e6,
-      placeholder: 'MIB',
-      defaultText: '64, or 1 for each 1,024 words if that is more',
-    },
+    { default: usualWindow, above: 0, max: 1e6, placeholder: 'MIB' },
   ),
   particles: integer(
     'perplexity left to right with so many particles (slow); 0: by document completion',
@@ -86,19 +87,13 @@ function samplerFor(
 }
 
 /**
- * MiB of a window without --window: 64 tokens for each word, or more. Each window goes over the counts of all words, and
- * several hosts send them round, which for fewer tokens takes longer than sampling.
- */
-const usualWindow = (words: number): number =>
-  Math.max(64, (64 * windowTokenBytes * words) / 2 ** 20);
-
-/**
  * The number of windows. It affects the result, so it must not depend on the number or the memory of the hosts. Each
  * window of a part also has a place for each word: windows smaller than twice these places would save nothing.
  */
 function windowsOf({ data, options: given }: LdaRequest, partitions: number): number {
   const least = 2 * partitions * (data.words + 1) * 4;
-  const bytes = Math.max((given.window ?? usualWindow(data.words)) * 2 ** 20, least);
+  const worth = given.window < usualWindow ? 0 : wordTokens * windowTokenBytes * data.words;
+  const bytes = Math.max(given.window * 2 ** 20, least, worth);
   const most = Math.min(windowsMax, Math.ceil(data.documents / partitions));
   return Math.max(1, Math.min(most, Math.ceil((data.tokens * windowTokenBytes) / bytes)));
 }
