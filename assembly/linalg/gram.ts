@@ -72,7 +72,7 @@ export function gram_correlate(n: i32, centred: i32, ridge: f64, slack: f64, G: 
 }
 
 /**
- * The cell at byte j of `row`, less the product of the cells before it with those of `other`. `sum` has the products
+ * The cell at byte j of `row`, less the product of the cells before it with the cells of `other`. `sum` has the products
  * of the whole pairs of cells.
  */
 // @ts-ignore: decorator

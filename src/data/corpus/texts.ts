@@ -68,7 +68,7 @@ function passedNotes(
   ];
 }
 
-/** The plan of a file. `forms`: those that dates may have; `dates`: the reason why others are refused. */
+/** The plan of a file. `forms`: allowed forms of dates; `dates`: the reason why other forms are refused. */
 function planOf(
   probe: Probe,
   rules: TextRules,

@@ -1,5 +1,5 @@
 // Label texts of all blocks into classes. Each block numbers its own labels in order of appearance;
-// the classes are in a fixed order, so every block gets its numbers replaced by those of the classes.
+// the classes are in a fixed order, so the numbers of every block become numbers of classes.
 import { SystemError } from '../../base/errors.ts';
 import { isNumber } from '../probe/cells.ts';
 import { labelTexts, type Step } from '../tasks.ts';
@@ -9,7 +9,7 @@ import { someOf, placeIntegers, groupsOf } from '../lists.ts';
 import type { Session } from './session.ts';
 import { truthPairs } from '../../base/truths.ts';
 
-/** Finds the classes of labels, or takes those of the training data. `numberOf`: the class of a label; −1 for none. */
+/** Finds the classes of labels, unless the training data has set them. `numberOf`: the class of a label; −1 for none. */
 export function classesIn(
   texts: ReadonlySet<string>,
   known: readonly string[] | undefined,
