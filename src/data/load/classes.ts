@@ -101,7 +101,7 @@ function groupAlike(labels: readonly string[]): readonly (readonly string[])[] {
   return [...groups.values()].map((group) => group.sort());
 }
 
-/** Describes labels that differ only in spelling, and what joins them; undefined if there are none. */
+/** Describes labels that differ only in spelling, and what joins them; undefined without such labels. */
 export function alikeText(
   labels: readonly string[],
   remedy = '--join-case makes',

@@ -75,7 +75,7 @@ function checkShapes(probes: readonly Probe[], { like, labels: wanted }: Samples
   return { images, labels, rows, columns, rowBytes, ...imageOf(inner) };
 }
 
-/** The rows of this host. Their labels are among those of all rows at `target`. */
+/** The rows of this host. Their labels lie among the labels of all rows, at `target`. */
 async function readImages(session: Session, probe: Probe, rowBytes: number, target: number) {
   const source = sourceOf(session, probe);
   const most = Math.max(1, Math.floor(source.chunkBytes / rowBytes));

@@ -68,7 +68,7 @@ export function integerPlan(probe: Probe, options: RatingsOptions): FilePlan {
 }
 
 /**
- * Fields in any order, and ids of any kind, which `tables` number: those of the users and of the items. `timed`: keeps
+ * Fields in any order, and ids of any kind, which `tables` number: one for users, one for items. `timed`: keeps
  * the times of ratings.
  */
 export async function namedPlans(

@@ -126,7 +126,7 @@ function placeEntries({ thread, task, done }: Lines, output: Output, n: number):
   }
 }
 
-/** A violation that TypeScript finds, in the line behind those that are done. */
+/** A violation that TypeScript finds, in the line after the finished lines. */
 export const violationAt = ({ lines }: Progress, own: number, found = ''): Violation => {
   return { code: own, line: lines, column: 1, found, field: 0 };
 };

@@ -207,7 +207,7 @@ export function onOccurring<Values>(
 
 /**
  * Wraps `needs` of a model that trains on occurring columns. Their number is taken to be that of entries in random
- * columns: real rows have some common columns, and so fewer.
+ * columns. Common columns make it lower; where it is higher, a full host asks for more processes.
  */
 export function needingOccurring<Values>(
   needs: (sketched: Sketched, options: Values) => number,
