@@ -27,6 +27,8 @@ async function watch(hosts: number, train: readonly string[]): Promise<Watched> 
 
 const digits = 'examples/data/digits.csv.gz';
 const straggler = built('straggling-program.js');
+/** 180 clocks of 20 ms give some 14 reports. On a busy machine many of them find worker 0 not yet waiting. */
+const manyReports = ['--passes', '12'];
 const lastOf = ({ statuses }: Watched, rank: number) =>
   statuses.findLast((status) => status.rank === rank)!;
 const sum = (values: readonly number[] = []) => values.reduce((all, value) => all + value, 0);
@@ -46,7 +48,7 @@ function agree(first: HostStatus, second: HostStatus): void {
 }
 
 test('status: two hosts agree with each other and with the result; the slow one is named', async () => {
-  const run = await watch(2, [straggler, digits, '--threads', '1', '--passes', '4']);
+  const run = await watch(2, [straggler, digits, '--threads', '1', ...manyReports]);
   const [first, second] = [lastOf(run, 0), lastOf(run, 1)];
   const { done } = run.end;
   assert.equal(first.staleness, done?.stalenessHistogram);
@@ -70,7 +72,7 @@ test('status: two hosts agree with each other and with the result; the slow one 
 });
 
 test('status: threads of one host wait for the slow one, and clocks never go back', async () => {
-  const run = await watch(1, [straggler, digits, '--threads', '2', '--passes', '4']);
+  const run = await watch(1, [straggler, digits, '--threads', '2', ...manyReports]);
   const waits = run.statuses.flatMap(({ workers }) => workers[0]?.waitsFor ?? []);
   assert.ok(waits.length >= 3, `${waits.length} times`);
   for (const whom of waits) assert.equal(whom, { worker: 1 });
