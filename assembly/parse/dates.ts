@@ -350,6 +350,8 @@ const MONTH_PART: i32 = 2;
  * first colon.
  */
 export function localDays(days: f64, p: usize, end: usize): f64 {
+  // Most dates are too short for a time, or end in 12:30:05.
+  if (end - p <= 10 || ((digitBits(end - 8) & 0xff) == 0xdb && load<u8>(end - 6) == 58)) return days;
   while (p < end && load<u8>(p) != 58) p++;
   if (p == end) return days;
   while (p < end && load<u8>(p) != 43 && load<u8>(p) != 45) p++;
@@ -363,8 +365,10 @@ export function partOf(days: f64, part: i32): f64 {
   if (day != day) return NaN;
   if (part == WEEKDAY_PART) return day + 3 - 7 * floor((day + 3) / 7);
   if (part == MONTH_PART) {
-    const years = yearsOf(day);
-    return floor((years - floor(years)) * 12 + 1e-6);
+    // Years that begin in March, as in yearsOf. 2,000 eras keep the days positive.
+    const inEra = <u32>(<i32>day + 719468 + 2000 * 146097) % 146097;
+    const y = (inEra - inEra / 1460 + inEra / 36524 - inEra / 146096) / 365;
+    return <f64>(((5 * (inEra - (365 * y + y / 4 - y / 100)) + 2) / 153 + 2) % 12);
   }
   return min(floor((days - day) * 24 + 1e-6), 23);
 }

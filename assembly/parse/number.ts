@@ -106,6 +106,16 @@ const DIVISORS: usize = memory.data<f64>([
   -1e15, -1,
 ]);
 
+/**
+ * Vectors of equal lanes, at the offsets below. V8 builds a constant vector anew at each use, by three instructions;
+ * a load is one.
+ */
+const LANES: usize = memory.data<u32>([
+  0x30303030, 0x30303030, 0x30303030, 0x30303030, 0x76767676, 0x76767676, 0x76767676, 0x76767676,
+  0xa010a01, 0xa010a01, 0xa010a01, 0xa010a01, 0x10064, 0x10064, 0x10064, 0x10064, 0x12710, 0x12710, 0x12710, 0x12710,
+], 16);
+const ZERO_DIGITS: usize = 0, OVER_NINE: usize = 16, TENS: usize = 32, HUNDREDS: usize = 48, MYRIADS: usize = 64;
+
 /** Ones in the last n of 16 bytes, else zeros. */
 @inline
 function lastBytes(n: i32): v128 {
@@ -115,10 +125,10 @@ function lastBytes(n: i32): v128 {
 /** Converts 16 digits to an integer. The last digit is in lane 15. */
 @inline
 function sixteenDigits(d: v128): i64 {
-  const tens = i16x8.mul(v128.and(d, i16x8.splat(255)), i16x8.splat(10));
-  const pairs = i16x8.add(tens, i16x8.shr_u(d, 8));
-  const fours = i32x4.dot_i16x8_s(pairs, i32x4.splat(0x10064));
-  const eights = i32x4.dot_i16x8_s(i16x8.narrow_i32x4_s(fours, fours), i32x4.splat(0x12710));
+  // (a + 256 b) · (1 + 256 · 10) has 10 a + b in its upper byte.
+  const pairs = i16x8.shr_u(i16x8.mul(d, v128.load(LANES + TENS)), 8);
+  const fours = i32x4.dot_i16x8_s(pairs, v128.load(LANES + HUNDREDS));
+  const eights = i32x4.dot_i16x8_s(i16x8.narrow_i32x4_s(fours, fours), v128.load(LANES + MYRIADS));
   const both = i64x2.extract_lane(eights, 0);
   return (both & 0xffffffff) * 100000000 + (both >> 32);
 }
@@ -133,15 +143,17 @@ export function shortNumber(at: usize, end: usize): f64 {
   const c: u32 = load<u8>(at), negative = u32(c == 45);
   const length = <i32>(end - at) - <i32>(negative | u32(c == 43));
   if (<u32>length > 16) return NaN;
-  const d = v128.and(i8x16.sub(v128.load(end - 16), i8x16.splat(48)), lastBytes(length));
-  const others = i8x16.bitmask(i8x16.gt_u(d, i8x16.splat(9)));
+  const zeros = v128.load(LANES + ZERO_DIGITS);
+  const d = v128.and(i8x16.sub(v128.load(end - 16), zeros), lastBytes(length));
+  // Adding 118 sets the highest bit of bytes above 9.
+  const others = i8x16.bitmask(i8x16.add_sat_u(d, v128.load(LANES + OVER_NINE)));
   // Number of digits after the point; 16 without a point.
   const behind = clz((others << 1) | 1) - 15;
   if (others != 0) {
     if ((others & (others - 1)) != 0 || load<u8>(end - 1 - behind) != 46) return NaN;
   }
   if (length == i32(others != 0)) return NaN;
-  const before = v128.and(i8x16.sub(v128.load(end - 17), i8x16.splat(48)), lastBytes(length - 1));
+  const before = v128.and(i8x16.sub(v128.load(end - 17), zeros), lastBytes(length - 1));
   const digits = v128.bitselect(d, before, lastBytes(behind));
   const divisor = load<f64>(DIVISORS + (<usize>(behind + 17 * negative) << 3));
   return <f64>sixteenDigits(digits) / divisor;

@@ -65,8 +65,8 @@ function signAt(p: usize, bytes: usize): u32 {
  */
 export function western(at: usize, end: usize, state: usize): usize {
   let p = at;
-  while (p < end && load<u8>(p) < 128) p++;
-  if (p == end || end - at > TEXT_BYTES) return 0;
+  while (p < end && i8x16.bitmask(v128.load(p)) == 0) p += 16;
+  if (p >= end || p + ctz(i8x16.bitmask(v128.load(p))) >= end || end - at > TEXT_BYTES) return 0;
   let out = state + WESTERN, half: u32 = 0, joined = false, colon = false;
   while (at < end) {
     const c: u32 = load<u8>(at);
