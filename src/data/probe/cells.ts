@@ -21,10 +21,13 @@ const MOMENT = new RegExp(
 );
 const TIME = /^\d{1,2}:\d{2}(:\d{2})? ?([ap]\.?m\.?)?$/i;
 
+/** Longer texts are no days or times. */
+const MOMENT_LENGTH = 80;
+
 /** A day or a time, which may contain blanks and commas. */
 export function isMoment(text: string): boolean {
   // Most cells are words or numbers, and the pattern takes longer to compile than a small file to read.
-  if (!/\d\D+\d/.test(text) || isNumber(text)) return false;
+  if (text.length > MOMENT_LENGTH || !/\d\D+\d/.test(text) || isNumber(text)) return false;
   return MOMENT.test(text) || TIME.test(text);
 }
 

@@ -58,10 +58,12 @@ const MISSING_CODE = /^(-9{2,}|9{4,})(\.0+)?$/;
 const RISING_ROWS = 20;
 
 const isPlain = (cell: string) => isNumber(cell) && !/^0\d/.test(cell);
-const areMeasured = (cells: readonly string[]) =>
-  cells.some((cell) => /^-?\d*\.\d*[1-9]$/.test(cell)) &&
-  cells.every(isNumber) &&
-  new Set(cells.map(Number)).size > 2;
+/** True for plain numbers with fractions and more than two values. */
+function areMeasured(cells: readonly string[]): boolean {
+  const values = new Set<number>();
+  const hasFractions = cells.some((cell) => /^-?\d*\.\d*[1-9]$/.test(cell));
+  return hasFractions && cells.some((cell) => values.add(Number(cell)).size > 2);
+}
 const areRising = (cells: readonly string[]) =>
   cells.length >= RISING_ROWS &&
   cells.every((cell, i) => /^\d+$/.test(cell) && (i === 0 || Number(cell) > Number(cells[i - 1])));
@@ -70,10 +72,12 @@ const areRising = (cells: readonly string[]) =>
 function firstFacts({ rows, columns, delimiter }: Dialect) {
   const all = columnsOf(rows, columns);
   const has = (test: RegExp) => rows.some((row) => row.some((cell) => test.test(cell)));
+  const texts = where(all, (cells) => !cells.every(isPlain));
+  const others = new Set(texts.filter((at) => !all[at]!.every(isNumber)));
   return {
-    texts: where(all, (cells) => !cells.every(isPlain)),
+    texts,
     rising: where(all, areRising),
-    measured: where(all, areMeasured),
+    measured: where(all, (cells, at) => !others.has(at) && areMeasured(cells)),
     ...((has(MISSING_CODE) || (delimiter === ';' && has(THOUSANDS))) && { unclear: true as const }),
   };
 }

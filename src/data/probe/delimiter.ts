@@ -46,7 +46,7 @@ export function usualCells(rows: Rows) {
 const WITHIN = /(?<=\w)""|""(?=\w)/g;
 
 /** True for a part of a quoted cell that the delimiter has split: `"Allen` and ` Miss. Elisabeth" yes`. */
-const isTorn = (cell: string) => cell.split('"').length % 2 === 0;
+const isTorn = (cell: string) => cell.includes('"') && cell.split('"').length % 2 === 0;
 
 /** True if another delimiter occurs equally often in all lines, and far less than blanks: `6,51 38 … 36,Training`. */
 const haveLists = (lines: readonly string[], [row = []]: Rows): boolean =>
@@ -60,7 +60,8 @@ const haveLists = (lines: readonly string[], [row = []]: Rows): boolean =>
  * cell that contains another delimiter counts little: "4;2;0" results from taking decimal commas for delimiters.
  */
 function fitOf(lines: readonly string[], delimiter: string): number {
-  const rows = lines.map((line) => splitCells(line.replace(WITHIN, ''), delimiter));
+  const single = (line: string) => (line.includes('""') ? line.replace(WITHIN, '') : line);
+  const rows = lines.map((line) => splitCells(single(line), delimiter));
   const { cells, share } = usualCells(rows);
   if (cells < 2) return 0;
   const others = DELIMITERS.filter((other) => other !== delimiter && other !== ' ');
@@ -189,7 +190,10 @@ function byColumns(lines: readonly string[], columns: readonly number[]): readon
   return fitting.length > 0 ? fitting : DELIMITERS;
 }
 
-/** The best delimiter. A later one in `DELIMITERS` must be clearly better than an earlier one. */
+/** Factor by which a later one of `DELIMITERS` must fit better than an earlier one. */
+const CLEARLY = 1.02;
+
+/** The best delimiter. */
 export function findDelimiter(lines: readonly string[], known: Known): string {
   if (isOneColumn(lines, known)) {
     if (lines.slice(1).every((line) => isNumber(line.trim()))) return ' ';
@@ -202,8 +206,9 @@ export function findDelimiter(lines: readonly string[], known: Known): string {
   let best = ' ';
   let most = 0;
   for (const delimiter of byColumns(rows, known.columns ?? [])) {
+    if (most * CLEARLY >= 1) break;
     const fit = fitOf(rows, delimiter);
-    if (fit > most * 1.02) [best, most] = [delimiter, fit];
+    if (fit > most * CLEARLY) [best, most] = [delimiter, fit];
   }
   return best;
 }

@@ -66,7 +66,9 @@ export function headLines(head: Head, most: number, skip: RegExp = /^\s*$/): Hea
     const feed = head.text.indexOf(10, at);
     if (feed < 0 && !head.whole) break;
     const next = feed < 0 ? head.text.length : feed + 1;
-    const text = head.text.toString('utf8', at, next).replace(/\r*\n$/, '');
+    let end = feed < 0 ? next : feed;
+    while (feed >= 0 && end > at && head.text[end - 1] === 13) end--;
+    const text = head.text.toString('utf8', at, end);
     if (!skip.test(text)) lines.push({ number, at: at + head.mark, next: next + head.mark, text });
     at = next;
   }
@@ -74,7 +76,7 @@ export function headLines(head: Head, most: number, skip: RegExp = /^\s*$/): Hea
 }
 
 /** Matches no line, so that blank lines are kept, too. */
-const ANY = /(?!)/;
+const ANY = /^(?!)/;
 /** First lines that are examined together with the last ones. */
 const FIRST_LINES = 200;
 

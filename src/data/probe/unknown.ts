@@ -35,8 +35,9 @@ const SQL =
 /** Refuses text with a few NULs, which databases write into cells. @throws ERR_DATA with the place of the first NUL */
 function refuseNul(head: Head): void {
   const some = head.text.subarray(0, 4096);
+  if (!some.includes(0)) return;
   const others = some.filter((byte) => byte !== 0);
-  const isText = others.length < some.length && 100 * others.length > 99 * some.length;
+  const isText = 100 * others.length > 99 * some.length;
   if (!isText || isBinary(others)) return;
   const line = headLines(head, Infinity).find(({ text }) => text.includes('\0'));
   if (line === undefined) return;
@@ -113,7 +114,8 @@ export function refuseForeign(head: Head): void {
 
 /** Lines that have the most common number of fields, if these are enough for a table. */
 function evenLines(lines: readonly string[], delimiter: string) {
-  const rows = lines.map((line) => splitCells(line, delimiter));
+  const has = (line: string) => delimiter === ' ' || line.includes(delimiter);
+  const rows = lines.map((line) => (has(line) ? splitCells(line, delimiter) : [line]));
   // Lines of code end with a semicolon.
   const tables = rows.filter((cells) => {
     return cells.length > (delimiter === ';' && cells.at(-1) === '' ? 2 : 1);
