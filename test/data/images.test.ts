@@ -618,6 +618,7 @@ test('images: a table that names them is inspected as images, and says if it lea
   const folder = folderOf({
     ...files,
     'two.csv': `file,kind\n${dots.map((i) => `p${i}.png,${i % 2 === 0 ? 'cat' : 'dog'}\n`).join('')}`,
+    'seen.csv': `file,kind,remark\n${dots.map((i) => `p${i}.png,${i % 2 === 0 ? 'cat' : 'dog'},seen\n`).join('')}`,
     'more.csv': `file,kind,age\n${dots.map((i) => `p${i}.png,${i % 2 === 0 ? 'cat' : 'dog'},${i}\n`).join('')}`,
   });
   const inspect = async (name: string, label?: string) => {
@@ -627,6 +628,7 @@ test('images: a table that names them is inspected as images, and says if it lea
     return [found.format, found.rows, told.some((text) => text.includes('"file" names'))];
   };
   assert.equal(await inspect('two.csv'), ['images', 6, false]);
+  assert.equal(await inspect('seen.csv'), ['images', 6, false]);
   assert.equal(await inspect('more.csv'), ['csv', 6, true]);
   assert.equal(await inspect('more.csv', 'kind'), ['images', 6, false]);
 });

@@ -324,7 +324,7 @@ function requireLabels(images: readonly ListedImage[], { like, labels }: Samples
     : 'images to learn classes from are in a subfolder for each class: photos/cat/1.jpg';
   const remedy = isNumeric
     ? '--task classification predicts the folders as classes'
-    : 'name the folder above these subfolders';
+    : 'name the folder above these subfolders, or a table with the class beside the name of each image';
   throw new SystemError('ERR_DATA', `${bare.path}: ${rule}; ${remedy}`);
 }
 

@@ -144,6 +144,9 @@ function labelsBy(
   // Classes may have a column each, with a 1 in their own: image,healthy,rust
   const isOneOf = ({ cells }: Split) =>
     sumOf(others, (at) => (/^[01](\.0+)?$/.test(cells[at] ?? '') ? Number(cells[at]) : NaN)) === 1;
+  // A column with a single value, such as "checked", is nothing to predict.
+  const varied = others.filter((at) => new Set(rows.map(cellAt(at)).filter(hasText)).size > 1);
+  if (varied.length === 1 && !rows.every(isOneOf)) return cellAt(varied[0]!);
   if (names.length === 0 || !rows.every(isOneOf)) return undefined;
   return ({ cells }: Split) => names[others.find((at) => Number(cells[at]) === 1)!]!;
 }
