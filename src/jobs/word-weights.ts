@@ -17,6 +17,8 @@ import type { LooseModel } from '../models/contract/model.ts';
 const [rowsMin, rowsMax] = [200, 50_000];
 /** Most rows of a trial. */
 const triedMax = 4000;
+/** A trial ends early: predictions settle long before the objective does. */
+const rough = { tolerance: 0.01, passes: 40 };
 /**
  * λ, times the rows, for words weighted by rarity: their numbers are small, so their weights must be large. On
  * held-back posts of 20 Newsgroups log loss was lower with a hundredth than with the λ of counts.
@@ -64,7 +66,7 @@ export async function withWeighedWords(
   const how = { asked: false, ...(count < limits.crossedRows ? { folds: 3 } : { share: 0.2 }) };
   const judge = async (by: TrainJob, all: Samples) => {
     const mark = arena.mark();
-    const trial = trialOf(by, takeSamples(arena, all, rows));
+    const trial = trialOf({ ...by, ...rough }, takeSamples(arena, all, rows));
     const { metrics } = await measureTraining(openSession(host, hooks, world), { ...trial, how });
     arena.release(mark);
     return metrics;
