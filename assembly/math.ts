@@ -1,4 +1,4 @@
-// exp and log, for vectors and for scalars. They have few constants, so that these stay in registers.
+// exp and log, for vectors and for scalars.
 import { madd } from './simd';
 
 /**
@@ -111,31 +111,45 @@ export function exp64(x: f64): f64 {
   return p * reinterpret<f64>((<i64>n + 1023) << 52);
 }
 
-/** e^x for two f64 lanes ≤ 0. Below −700 it is e^−700, which is practically 0. */
+/** The constants of exp64x2, in the order of their use. Never written. */
+const EXP64: usize = memory.data<f64>([
+  -700, 6755399441055744, 1.4426950408889634, 0.6931471803691238, 1.9082149292705877e-10,
+  1.0 / 479001600, 1.0 / 39916800, 1.0 / 3628800, 1.0 / 362880, 1.0 / 40320, 1.0 / 5040, 1.0 / 720, 1.0 / 120, 1.0 / 24,
+  1.0 / 6, 0.5, 1,
+]);
+
+/** Constant number i in both lanes. V8 would build a constant vector anew at each use, by three instructions. */
+@inline
+function exp64Constant(i: usize): v128 {
+  return v128.load64_splat(EXP64 + (i << 3));
+}
+
+/** e^x for two f64 lanes ≤ 0, as exp64 computes it. Below −700 it is e^−700, which is practically 0. */
 // @ts-ignore: decorator
 @inline
 export function exp64x2(x: v128): v128 {
-  x = f64x2.max(x, f64x2.splat(-700));
+  x = f64x2.pmax(x, exp64Constant(0));
   // Adding 1.5 · 2^52 rounds to an integer, which is then in the lowest bits.
-  const magic = f64x2.splat(6755399441055744);
-  const shifted = f64x2.add(f64x2.mul(x, f64x2.splat(1.4426950408889634)), magic);
+  const magic = exp64Constant(1), one = exp64Constant(16);
+  const shifted = f64x2.add(f64x2.mul(x, exp64Constant(2)), magic);
   const n = f64x2.sub(shifted, magic);
-  let r = f64x2.sub(x, f64x2.mul(n, f64x2.splat(0.6931471803691238)));
-  r = f64x2.sub(r, f64x2.mul(n, f64x2.splat(1.9082149292705877e-10)));
-  let p = f64x2.splat(1.0 / 479001600);
-  p = f64x2.add(f64x2.mul(p, r), f64x2.splat(1.0 / 39916800));
-  p = f64x2.add(f64x2.mul(p, r), f64x2.splat(1.0 / 3628800));
-  p = f64x2.add(f64x2.mul(p, r), f64x2.splat(1.0 / 362880));
-  p = f64x2.add(f64x2.mul(p, r), f64x2.splat(1.0 / 40320));
-  p = f64x2.add(f64x2.mul(p, r), f64x2.splat(1.0 / 5040));
-  p = f64x2.add(f64x2.mul(p, r), f64x2.splat(1.0 / 720));
-  p = f64x2.add(f64x2.mul(p, r), f64x2.splat(1.0 / 120));
-  p = f64x2.add(f64x2.mul(p, r), f64x2.splat(1.0 / 24));
-  p = f64x2.add(f64x2.mul(p, r), f64x2.splat(1.0 / 6));
-  p = f64x2.add(f64x2.mul(p, r), f64x2.splat(0.5));
-  p = f64x2.add(f64x2.mul(p, r), f64x2.splat(1));
-  p = f64x2.add(f64x2.mul(p, r), f64x2.splat(1));
-  return f64x2.mul(p, i64x2.shl(i64x2.add(shifted, i64x2.splat(1023)), 52));
+  let r = f64x2.sub(x, f64x2.mul(n, exp64Constant(3)));
+  r = f64x2.sub(r, f64x2.mul(n, exp64Constant(4)));
+  let p = exp64Constant(5);
+  p = f64x2.add(f64x2.mul(p, r), exp64Constant(6));
+  p = f64x2.add(f64x2.mul(p, r), exp64Constant(7));
+  p = f64x2.add(f64x2.mul(p, r), exp64Constant(8));
+  p = f64x2.add(f64x2.mul(p, r), exp64Constant(9));
+  p = f64x2.add(f64x2.mul(p, r), exp64Constant(10));
+  p = f64x2.add(f64x2.mul(p, r), exp64Constant(11));
+  p = f64x2.add(f64x2.mul(p, r), exp64Constant(12));
+  p = f64x2.add(f64x2.mul(p, r), exp64Constant(13));
+  p = f64x2.add(f64x2.mul(p, r), exp64Constant(14));
+  p = f64x2.add(f64x2.mul(p, r), exp64Constant(15));
+  p = f64x2.add(f64x2.mul(p, r), one);
+  p = f64x2.add(f64x2.mul(p, r), one);
+  // 2^n: the exponent of 1 plus n.
+  return f64x2.mul(p, i64x2.add(i64x2.shl(shifted, 52), one));
 }
 
 /** ln(1 + e) for 0 ≤ e ≤ 1. For small e it is 2·artanh(e / (2 + e)), which keeps the relative accuracy. */

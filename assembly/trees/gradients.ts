@@ -22,12 +22,29 @@ const QUANTILE: i32 = 4;
 const HUBER: i32 = 5;
 const TWEEDIE: i32 = 6;
 
-// Rows are processed 64 at a time. `work` has four lists of f64 for these rows: their weights in this turn, the noise
-// that rounds them, and their losses as the sum of ERROR and ln SUM, where SUM is above 0.
+// Rows are processed 64 at a time. `work` has five lists of f64 for these rows: their weights in this turn, the noise
+// that rounds them, their losses as the sum of ERROR and ln SUM, where SUM is above 0, and all bits set if they are LEARNT from.
 const BLOCK: i32 = 64;
 const NOISE: usize = 512;
 const ERROR: usize = 1024;
 const SUM: usize = 1536;
+const LEARNT: usize = 2048;
+/**
+ * Behind the lists: sums of losses and of weights, the product of SUMs, and the mask of the second lane. Each has a lane
+ * for rows that are learnt from, and one for held-out rows: a branch on that would be mispredicted.
+ */
+const TOTALS: usize = 2560;
+
+/** Constants for loops, which keep a loaded vector in a register, but build a literal one anew at each use. Never written. */
+const NUMBERS: usize = memory.data<f64>([1, 0.5, 1e-6, 1e250, 1048576, 6755399441055744]);
+/** UNIT: 2^20, whose last bit counts 2^−32. An integer plus MAGIC, 1.5 · 2^52, has this integer in its lowest bits. */
+const ONE: usize = 0, HALF: usize = 8, LEAST: usize = 16, HUGE: usize = 24, UNIT: usize = 32, MAGIC: usize = 40;
+const FACTORS: usize = memory.data<u32>([0x21f0aaad, 0x735a2d97, 0x9e3779b9, 0x9e3779b1, 4]);
+
+@inline
+function both(constant: usize): v128 {
+  return v128.load64_splat(NUMBERS + constant);
+}
 
 // @ts-ignore: decorator
 @inline
@@ -42,106 +59,119 @@ function cellOf(g: f64, h: f64, gScale: f64, hScale: f64, noise: f64): i64 {
   return (<i64>floor<f64>(g * gScale + noise) << 32) + <i64>floor<f64>(h * hScale + noise);
 }
 
-/** Rounds the gradients and curvatures of two rows to cells. */
+/** Rounds two gradients and curvatures to cells. */
 // @ts-ignore: decorator
 @inline
-function cellsOf(g: v128, h: v128, gScale: v128, hScale: v128, noise: v128): v128 {
-  // An integer plus 1.5 · 2^52 has this integer in its lowest bits.
-  const magic = f64x2.splat(6755399441055744);
+function cellsOf(g: v128, h: v128, gScale: v128, hScale: v128, noise: v128, magic: v128): v128 {
   const G = f64x2.add(f64x2.floor(f64x2.add(f64x2.mul(g, gScale), noise)), magic);
   const H = f64x2.add(f64x2.floor(f64x2.add(f64x2.mul(h, hScale), noise)), magic);
   return i64x2.add(i64x2.shl(G, 32), i64x2.sub(H, magic));
 }
 
-/** `mix` for one seed and four numbers. */
-// @ts-ignore: decorator
+/** The last steps of `mix` for four numbers; `a` and `b` are its factors. */
 @inline
-function mix4(seed: u32, i: v128): v128 {
-  let z = i32x4.add(i32x4.splat(seed), i32x4.mul(i, i32x4.splat(0x9e3779b9)));
-  z = i32x4.mul(v128.xor(z, i32x4.shr_u(z, 16)), i32x4.splat(0x21f0aaad));
-  z = i32x4.mul(v128.xor(z, i32x4.shr_u(z, 15)), i32x4.splat(0x735a2d97));
+function mix4(z: v128, a: v128, b: v128): v128 {
+  z = i32x4.mul(v128.xor(z, i32x4.shr_u(z, 16)), a);
+  z = i32x4.mul(v128.xor(z, i32x4.shr_u(z, 15)), b);
   return v128.xor(z, i32x4.shr_u(z, 15));
+}
+
+/** Writes two rows of `drawRows` from the low halves of its vectors. */
+@inline
+function drawTwo(weights: usize, learnt: v128, counts: v128, noise: v128, unit: v128, work: usize): void {
+  const own = f64x2.promote_low_f32x4(v128.load64_zero(weights));
+  v128.store(work, v128.and(own, i64x2.extend_low_i32x4_s(counts)));
+  v128.store(work, f64x2.sub(v128.or(i64x2.extend_low_i32x4_u(noise), unit), unit), NOISE);
+  v128.store(work, i64x2.extend_low_i32x4_s(learnt), LEARNT);
+}
+
+@inline
+function upperHalf(x: v128): v128 {
+  return v128.shuffle<i64>(x, x, 1, 1);
 }
 
 /** Writes weights and noise for rows [first, last), and up to three more, as described at `boost_gradients`. */
 function drawRows(first: i32, last: i32, weights: usize, seed: u32, turn: u32, held: f64, sample: f64, work: usize): void {
-  const fraction = f64x2.splat(1.0 / 4294967296.0), isMixed = held < ALL_MIXED;
-  const end = i32x4.splat(isMixed ? 0 : <i32>(held - ALL_MIXED)), limit = f64x2.splat(isMixed ? held : 1);
-  for (let i = first; i < last; i += 4, work += 32) {
-    const rows = i32x4.add(i32x4.splat(i), i32x4(0, 1, 2, 3));
-    let bits = mix4(seed + turn * 0x85ebca6b, rows), heldBits = isMixed ? mix4(seed, rows) : i32x4.lt_s(rows, end);
-    let own = v128.load(weights + (<usize>i << 2));
-    for (let half: usize = 0; half < 32; half += 16) {
-      const counts = v128.and(
-        f64x2.lt(f64x2.convert_low_i32x4_u(bits), f64x2.splat(sample)),
-        f64x2.ge(f64x2.convert_low_i32x4_u(heldBits), limit),
-      );
-      const noise = f64x2.convert_low_i32x4_u(i32x4.mul(bits, i32x4.splat(0x9e3779b1)));
-      v128.store(work + half, v128.and(f64x2.promote_low_f32x4(own), counts));
-      v128.store(work + half, f64x2.mul(noise, fraction), NOISE);
-      bits = v128.shuffle<i64>(bits, bits, 1, 0);
-      heldBits = v128.shuffle<i64>(heldBits, heldBits, 1, 0);
-      own = v128.shuffle<i64>(own, own, 1, 0);
-    }
+  const isMixed = held < ALL_MIXED, a = v128.load32_splat(FACTORS), b = v128.load32_splat(FACTORS, 4), unit = both(UNIT);
+  const limit = i32x4.splat(<i32><i64>min(ceil(isMixed ? held : held - ALL_MIXED), ALL_MIXED - 1));
+  const drawn = i32x4.splat(<i32><i64>(min(ceil(sample), ALL_MIXED) - 1)), any = i32x4.splat(-i32(sample > 0));
+  const four = v128.load32_splat(FACTORS, 16), golden = v128.load32_splat(FACTORS, 8), scatter = v128.load32_splat(FACTORS, 12);
+  const fixed = i32x4.splat(seed), turned = i32x4.splat(seed + turn * 0x85ebca6b);
+  let rows = i32x4.add(i32x4.splat(first), i32x4(0, 1, 2, 3));
+  for (let i = first; i < last; i += 4, work += 32, rows = i32x4.add(rows, four)) {
+    const spread = i32x4.mul(rows, golden), bits = mix4(i32x4.add(turned, spread), a, b);
+    const learnt = isMixed ? i32x4.ge_u(mix4(i32x4.add(fixed, spread), a, b), limit) : i32x4.lt_s(rows, limit);
+    const counts = v128.and(v128.and(i32x4.le_u(bits, drawn), any), learnt);
+    const noise = i32x4.mul(bits, scatter), own = weights + (<usize>i << 2);
+    drawTwo(own, learnt, counts, noise, unit, work);
+    drawTwo(own + 8, upperHalf(learnt), upperHalf(counts), upperHalf(noise), unit, work + 16);
   }
 }
 
-/** Computes the cells of one row for the softmax loss, a cell for each tree. */
-function softmaxRow(
-  own: usize, K: i32, y: i32, gScale: f64, hScale: f64, to: usize, treeBytes: usize, work: usize,
+/** Computes the cells of `count` rows for the softmax loss, a cell for each row and tree. */
+function softmaxRows(
+  count: i32, scores: usize, directory: usize, K: i32, gScale: f64, hScale: f64, to: usize, treeBytes: usize, work: usize,
 ): void {
-  const all = <usize>K << 2, v = load<f64>(work), noise = load<f64>(work, NOISE);
-  let sum: f64 = 0, most = load<f32>(own), k: usize = 0, cell = to;
-  for (let at: usize = 4; at < all; at += 4) most = max(most, load<f32>(own + at));
-  // The exponentials are kept where the cells will be written.
-  for (const top = f64x2.splat(<f64>most); k + 4 < all; k += 8, cell += treeBytes << 1) {
-    const e = exp64x2(f64x2.sub(f64x2.promote_low_f32x4(v128.load64_zero(own + k)), top));
-    store<f64>(cell, f64x2.extract_lane(e, 0));
-    store<f64>(cell + treeBytes, f64x2.extract_lane(e, 1));
-    sum += hsum64(e);
+  const all = <usize>K << 2;
+  for (let i: usize = 0, own = scores; i < <usize>count; i++, own += all) {
+    let most = v128.load32_splat(own), sum: f64 = 0, k: usize = 0, cell = to + (i << 3);
+    for (let at: usize = 4; at < all; at += 4) most = f32x4.pmax(most, v128.load32_splat(own + at));
+    const top = f64x2.promote_low_f32x4(most);
+    // The exponentials are kept where the cells will be written.
+    for (; k + 4 < all; k += 8, cell += treeBytes << 1) {
+      const e = exp64x2(f64x2.sub(f64x2.promote_low_f32x4(v128.load64_zero(own + k)), top));
+      store<f64>(cell, f64x2.extract_lane(e, 0));
+      store<f64>(cell + treeBytes, f64x2.extract_lane(e, 1));
+      sum += hsum64(e);
+    }
+    if (k < all) {
+      const e = f64x2.extract_lane(exp64x2(f64x2.sub(f64x2.promote_low_f32x4(v128.load32_splat(own + k)), top)), 0);
+      store<f64>(cell, e);
+      sum += e;
+    }
+    const y = <usize>load<i32>(directory + (i << 4), 12);
+    store<f64>(work + (i << 3), f64x2.extract_lane(top, 0) - <f64>load<f32>(own + (y << 2)), ERROR);
+    store<f64>(work + (i << 3), sum, SUM);
   }
-  if (k < all) {
-    const e = exp64(<f64>load<f32>(own + k) - <f64>most);
-    store<f64>(cell, e);
-    sum += e;
+  const one = both(ONE), least = both(LEAST), magic = both(MAGIC), gs = f64x2.splat(gScale), hs = f64x2.splat(hScale);
+  for (; count > 0; count -= 2, directory += 32, to += 16, work += 16) {
+    const y = f64x2.convert_low_i32x4_s(v128.load32_lane(directory + 28, v128.load32_zero(directory + 12), 1));
+    const share = f64x2.div(one, v128.load(work, SUM)), v = v128.load(work), noise = v128.load(work, NOISE);
+    for (let k = 0, c = f64x2.splat(0), cell = to; k < K; k++, c = f64x2.add(c, one), cell += treeBytes) {
+      const p = f64x2.mul(count > 1 ? v128.load(cell) : v128.load64_zero(cell), share);
+      const g = f64x2.mul(v, f64x2.sub(p, v128.and(one, f64x2.eq(c, y))));
+      const h = f64x2.mul(v, f64x2.pmax(f64x2.mul(f64x2.add(p, p), f64x2.sub(one, p)), least));
+      storeCells(cell, cellsOf(g, h, gs, hs, noise, magic), count > 1);
+    }
   }
-  const share = 1 / sum;
-  cell = to;
-  for (let c = 0; c < K; c++, cell += treeBytes) {
-    const p = load<f64>(cell) * share;
-    const g = v * (p - <f64>i32(c == y)), h = v * max<f64>(2 * p * (1 - p), 1e-6);
-    store<i64>(cell, cellOf(g, h, gScale, hScale, noise));
-  }
-  store<f64>(work, <f64>most - <f64>load<f32>(own + (<usize>y << 2)), ERROR);
-  store<f64>(work, sum, SUM);
 }
 
 /** Stores the cells of two rows, or only of the first one. */
 // @ts-ignore: decorator
 @inline
-function storeCells(to: usize, cells: v128, both: bool): void {
-  store<i64>(to, i64x2.extract_lane(cells, 0));
-  if (both) store<i64>(to, i64x2.extract_lane(cells, 1), 8);
+function storeCells(to: usize, cells: v128, isPair: bool): void {
+  if (isPair) v128.store(to, cells);
+  else v128.store64_lane(to, cells, 0);
 }
 
 function logisticRows(
   count: i32, scores: usize, directory: usize, gScale: f64, hScale: f64, to: usize, work: usize,
 ): void {
-  const one = f64x2.splat(1), zero = f64x2.splat(0), least = f64x2.splat(1e-6);
   // In a loop of their own the exponentials take half the time, as the processor computes several at once.
   for (let i: usize = 0; i < <usize>count; i += 2) {
     const s = f64x2.promote_low_f32x4(v128.load64_zero(scores + (i << 2)));
     v128.store(work + (i << 3), exp64x2(f64x2.neg(f64x2.abs(s))), SUM);
   }
+  const one = both(ONE), zero = f64x2.splat(0), least = both(LEAST), magic = both(MAGIC);
   for (; count > 0; count -= 2, scores += 8, directory += 32, to += 16, work += 16) {
     const s = f64x2.promote_low_f32x4(v128.load64_zero(scores)), e = v128.load(work, SUM);
     const y = f64x2.convert_low_i32x4_s(v128.load32_lane(directory + 28, v128.load32_zero(directory + 12), 1));
     const sum = f64x2.add(one, e), p = f64x2.div(v128.bitselect(one, e, f64x2.ge(s, zero)), sum);
     const v = v128.load(work), noise = v128.load(work, NOISE);
-    const h = f64x2.mul(v, f64x2.max(f64x2.mul(p, f64x2.sub(one, p)), least));
-    const cells = cellsOf(f64x2.mul(v, f64x2.sub(p, y)), h, f64x2.splat(gScale), f64x2.splat(hScale), noise);
+    const h = f64x2.mul(v, f64x2.pmax(f64x2.mul(p, f64x2.sub(one, p)), least));
+    const cells = cellsOf(f64x2.mul(v, f64x2.sub(p, y)), h, f64x2.splat(gScale), f64x2.splat(hScale), noise, magic);
     storeCells(to, cells, count > 1);
-    v128.store(work, f64x2.max(v128.bitselect(f64x2.neg(s), s, f64x2.ne(y, zero)), zero), ERROR);
+    v128.store(work, f64x2.pmax(v128.bitselect(f64x2.neg(s), s, f64x2.ne(y, zero)), zero), ERROR);
     v128.store(work, sum, SUM);
   }
 }
@@ -203,21 +233,56 @@ function numberRows(
   count: i32, scores: usize, directory: usize, gScale: f64, hScale: f64, base: f64, alpha: f64, range: usize, to: usize,
   work: usize,
 ): void {
-  let least = load<f64>(range), most = load<f64>(range, 8);
+  let least = v128.load64_splat(range), most = v128.load64_splat(range, 8);
+  const half = both(HALF), magic = both(MAGIC);
   for (; count > 0; count -= 2, scores += 8, directory += 32, to += 16, work += 16) {
     const y = f64x2.promote_low_f32x4(v128.load32_lane(directory + 28, v128.load32_zero(directory + 12), 1));
     const s = f64x2.promote_low_f32x4(v128.load64_zero(scores)), r = f64x2.sub(f64x2.add(f64x2.splat(base), s), y);
     const slope = v128.bitselect(f64x2.splat(-alpha), f64x2.splat(1 - alpha), f64x2.lt(r, f64x2.splat(0)));
     const v = v128.load(work), g = f64x2.mul(v, alpha > 0 ? slope : r);
-    storeCells(to, cellsOf(g, v, f64x2.splat(gScale), f64x2.splat(hScale), v128.load(work, NOISE)), count > 1);
-    v128.store(work, f64x2.mul(alpha > 0 ? slope : f64x2.mul(f64x2.splat(0.5), r), r), ERROR);
+    storeCells(to, cellsOf(g, v, f64x2.splat(gScale), f64x2.splat(hScale), v128.load(work, NOISE), magic), count > 1);
+    v128.store(work, f64x2.mul(alpha > 0 ? slope : f64x2.mul(half, r), r), ERROR);
     v128.store(work, f64x2.splat(0), SUM);
-    const first = -f64x2.extract_lane(r, 0), second = count > 1 ? -f64x2.extract_lane(r, 1) : first;
-    least = min(least, min(first, second));
-    most = max(most, max(first, second));
+    const rest = f64x2.neg(count > 1 ? r : f64x2.splat(f64x2.extract_lane(r, 0)));
+    least = f64x2.pmin(least, rest);
+    most = f64x2.pmax(most, rest);
   }
-  store<f64>(range, least);
-  store<f64>(range, most, 8);
+  store<f64>(range, min(f64x2.extract_lane(least, 0), f64x2.extract_lane(least, 1)));
+  store<f64>(range, max(f64x2.extract_lane(most, 0), f64x2.extract_lane(most, 1)), 8);
+}
+
+/** ln x, as a call: its code would take the registers of a loop that seldom needs it. */
+function logOf(x: f64): f64 {
+  return log64(x);
+}
+
+function logsOf(x: v128): v128 {
+  return f64x2(logOf(f64x2.extract_lane(x, 0)), logOf(f64x2.extract_lane(x, 1)));
+}
+
+/** Adds the losses and weights of `count` rows to the TOTALS. */
+function addLosses(count: i32, weights: usize, work: usize): void {
+  const ones = both(ONE), limit = both(HUGE), second = v128.load(work, TOTALS + 48), totals = work;
+  let losses = v128.load(work, TOTALS), weighed = v128.load(work, TOTALS + 16), products = v128.load(work, TOTALS + 32);
+  for (; count > 0; count--, weights += 4, work += 8) {
+    const w = f64x2.promote_low_f32x4(v128.load32_splat(weights)), sum = v128.load64_splat(work, SUM);
+    const lane = v128.xor(v128.load64_splat(work, LEARNT), second);
+    let error = v128.load64_splat(work, ERROR);
+    if (load<i64>(work, SUM) > 0) {
+      // For rows of weight 1, the product of the sums needs a logarithm only now and then.
+      if (load<i32>(weights) == reinterpret<i32>(<f32>1)) products = f64x2.mul(products, v128.bitselect(sum, ones, lane));
+      else error = f64x2.add(error, f64x2.splat(logOf(load<f64>(work, SUM))));
+      if (i64x2.bitmask(f64x2.gt(products, limit)) != 0) {
+        losses = f64x2.add(losses, logsOf(products));
+        products = ones;
+      }
+    }
+    losses = f64x2.add(losses, v128.and(f64x2.mul(w, error), lane));
+    weighed = f64x2.add(weighed, v128.and(w, lane));
+  }
+  v128.store(totals, losses, TOTALS);
+  v128.store(totals, weighed, TOTALS + 16);
+  v128.store(totals, products, TOTALS + 32);
 }
 
 /**
@@ -228,13 +293,15 @@ function numberRows(
  *   shape   the quantile, δ or ρ of the loss
  *   sums    f64, to which are added: loss and weight of the rows that are learnt from, and of held-out rows.
  *           After them follow the least and the largest y − s, or the `sizes` of tweedieRows
- *   work    2 KiB
+ *   work    3 KiB
  */
 export function boost_gradients(
   first: i32, last: i32, n: i32, K: i32, link: i32, directory: usize, weights: usize, scores: usize, seed: u32, turn: u32,
   held: f64, sample: f64, gScale: f64, hScale: f64, base: f64, shape: f64, gradients: usize, sums: usize, work: usize,
 ): void {
-  let loss: f64 = 0, weight: f64 = 0, heldLoss: f64 = 0, heldWeight: f64 = 0, product: f64 = 1, heldProduct: f64 = 1;
+  memory.fill(work + TOTALS, 0, 32);
+  v128.store(work, both(ONE), TOTALS + 32);
+  v128.store(work, i64x2(0, -1), TOTALS + 48);
   store<f64>(sums, link == TWEEDIE ? 0 : f64.POSITIVE_INFINITY, 32);
   store<f64>(sums, link == TWEEDIE ? 0 : f64.NEGATIVE_INFINITY, 40);
   for (let from = first; from < last; from += BLOCK) {
@@ -248,34 +315,14 @@ export function boost_gradients(
       tweedieRows(count, own, targets, rows, gScale, hScale, base, shape, sums + 32, to, work);
     } else if (link != SOFTMAX) {
       numberRows(count, own, targets, gScale, hScale, base, link == QUANTILE ? shape : 0, sums + 32, to, work);
-    } else for (let i: usize = 0; i < <usize>count; i++) {
-      const y = load<i32>(targets + (i << 4), 12);
-      softmaxRow(own + i * (<usize>K << 2), K, y, gScale, hScale, to + (i << 3), <usize>n << 3, work + (i << 3));
-    }
-    for (let i: usize = 0; i < <usize>count; i++) {
-      const w = <f64>load<f32>(weights + (<usize>from + i << 2)), sum = load<f64>(work + (i << 3), SUM);
-      const isHeld = held > 0 && isHeldOut(seed, from + <i32>i, held);
-      let error = load<f64>(work + (i << 3), ERROR);
-      // For rows of weight 1, the product of the sums needs a logarithm only now and then.
-      if (sum > 0 && w != 1) error += log64(sum);
-      else if (sum > 0 && isHeld) heldProduct *= sum;
-      else if (sum > 0) product *= sum;
-      if (max(product, heldProduct) > 1e250) {
-        loss += log64(product);
-        heldLoss += log64(heldProduct);
-        product = 1;
-        heldProduct = 1;
-      }
-      loss += isHeld ? 0 : w * error;
-      weight += isHeld ? 0 : w;
-      heldLoss += isHeld ? w * error : 0;
-      heldWeight += isHeld ? w : 0;
-    }
+    } else softmaxRows(count, own, targets, K, gScale, hScale, to, <usize>n << 3, work);
+    addLosses(count, weights + (<usize>from << 2), work);
   }
-  store<f64>(sums, load<f64>(sums) + loss + log64(product));
-  store<f64>(sums, load<f64>(sums, 8) + weight, 8);
-  store<f64>(sums, load<f64>(sums, 16) + heldLoss + log64(heldProduct), 16);
-  store<f64>(sums, load<f64>(sums, 24) + heldWeight, 24);
+  const losses = v128.load(work, TOTALS), weighed = v128.load(work, TOTALS + 16), rest = logsOf(v128.load(work, TOTALS + 32));
+  store<f64>(sums, load<f64>(sums) + f64x2.extract_lane(losses, 0) + f64x2.extract_lane(rest, 0));
+  store<f64>(sums, load<f64>(sums, 8) + f64x2.extract_lane(weighed, 0), 8);
+  store<f64>(sums, load<f64>(sums, 16) + f64x2.extract_lane(losses, 1) + f64x2.extract_lane(rest, 1), 16);
+  store<f64>(sums, load<f64>(sums, 24) + f64x2.extract_lane(weighed, 1), 24);
 }
 
 /** Replaces slopes and curvatures of rows [first, last) (f32 each, from assembly/trees/rank.ts) by cells. */

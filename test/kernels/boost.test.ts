@@ -207,7 +207,7 @@ onEveryBuild('boosting: gradients are the slopes of the loss', (lab) => {
         ...draws,
         gradients,
         sums,
-        lab.output(2048),
+        lab.output(3072),
       );
       return {
         loss: lab.f64(sums, 1)[0]!,

@@ -159,7 +159,7 @@ export const trees: Cases = {
       shape: 0,
       gradients: lab.room(8 * n),
       sums: lab.room(48),
-      work: lab.room(2048),
+      work: lab.room(3072),
     }),
   },
 };
