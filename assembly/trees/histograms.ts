@@ -186,6 +186,25 @@ export function boost_rows(first: i32, last: i32, rows: usize): void {
   for (; first < last; first++, rows += 4) store<i32>(rows, first);
 }
 
+/** For each set of the four lanes of a vector, a bit each: the swizzle that moves these lanes to the front. Never written. */
+const TO_FRONT: usize = memory.data<u32>([
+  0x03020100, 0x03020100, 0x03020100, 0x03020100, 0x03020100, 0x03020100, 0x03020100, 0x03020100,
+  0x07060504, 0x03020100, 0x03020100, 0x03020100, 0x03020100, 0x07060504, 0x03020100, 0x03020100,
+  0x0b0a0908, 0x03020100, 0x03020100, 0x03020100, 0x03020100, 0x0b0a0908, 0x03020100, 0x03020100,
+  0x07060504, 0x0b0a0908, 0x03020100, 0x03020100, 0x03020100, 0x07060504, 0x0b0a0908, 0x03020100,
+  0x0f0e0d0c, 0x03020100, 0x03020100, 0x03020100, 0x03020100, 0x0f0e0d0c, 0x03020100, 0x03020100,
+  0x07060504, 0x0f0e0d0c, 0x03020100, 0x03020100, 0x03020100, 0x07060504, 0x0f0e0d0c, 0x03020100,
+  0x0b0a0908, 0x0f0e0d0c, 0x03020100, 0x03020100, 0x03020100, 0x0b0a0908, 0x0f0e0d0c, 0x03020100,
+  0x07060504, 0x0b0a0908, 0x0f0e0d0c, 0x03020100, 0x03020100, 0x07060504, 0x0b0a0908, 0x0f0e0d0c,
+], 16);
+
+/** Writes some of four rows to `to`, and returns the place behind them. Up to 16 bytes are written. */
+@inline
+function appendRows(to: usize, four: v128, lanes: u32): usize {
+  v128.store(to, i8x16.swizzle(four, v128.load(TO_FRONT + (<usize>lanes << 4))));
+  return to + (<usize>popcnt(lanes) << 2);
+}
+
 /**
  * Sorts rows by a split: the rows that go left come first, and each side keeps its order. Returns the number of rows
  * on the left. bins: those of the column, one every `width` bytes. set: 8 words with a bit for each category that
@@ -194,9 +213,26 @@ export function boost_rows(first: i32, last: i32, rows: usize): void {
 export function boost_part(
   count: i32, rows: usize, bins: usize, width: i32, bin: i32, missingLeft: i32, set: usize, spare: usize,
 ): i32 {
-  let left = rows, right = spare;
-  for (let at = rows, end = rows + (<usize>count << 2); at < end; at += 4) {
-    const row = load<u32>(at), code = <i32>load<u8>(bins + <usize>row * <usize>width);
+  const end = rows + (<usize>count << 2), stride = <usize>width;
+  let left = rows, right = spare, at = rows;
+  // Eight rows at a time. Adding 1 makes MISSING the least bin.
+  const shift = i8x16.splat(<i8>missingLeft), last = i8x16.splat(<i8>(bin + missingLeft));
+  for (; set == 0 && end - at >= 32; at += 32) {
+    let codes = v128.load8_splat(bins + <usize>load<u32>(at) * stride);
+    codes = v128.load8_lane(bins + <usize>load<u32>(at, 4) * stride, codes, 1);
+    codes = v128.load8_lane(bins + <usize>load<u32>(at, 8) * stride, codes, 2);
+    codes = v128.load8_lane(bins + <usize>load<u32>(at, 12) * stride, codes, 3);
+    codes = v128.load8_lane(bins + <usize>load<u32>(at, 16) * stride, codes, 4);
+    codes = v128.load8_lane(bins + <usize>load<u32>(at, 20) * stride, codes, 5);
+    codes = v128.load8_lane(bins + <usize>load<u32>(at, 24) * stride, codes, 6);
+    codes = v128.load8_lane(bins + <usize>load<u32>(at, 28) * stride, codes, 7);
+    const lefts: u32 = i8x16.bitmask(i8x16.le_u(i8x16.add(codes, shift), last)), rights = ~lefts;
+    const low = v128.load(at), high = v128.load(at, 16);
+    left = appendRows(appendRows(left, low, lefts & 15), high, lefts >> 4 & 15);
+    right = appendRows(appendRows(right, low, rights & 15), high, rights >> 4 & 15);
+  }
+  for (; at < end; at += 4) {
+    const row = load<u32>(at), code = <i32>load<u8>(bins + <usize>row * stride);
     let goesLeft = code <= bin;
     if (code == MISSING) goesLeft = missingLeft != 0;
     else if (set) goesLeft = ((load<u32>(set + (<usize>(code >> 5) << 2)) >> (code & 31)) & 1) != 0;

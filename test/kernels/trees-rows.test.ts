@@ -173,4 +173,20 @@ onEveryBuild('boosting: a split parts the rows, each side in its order', (lab) =
   lab.check('rows');
 });
 
+onEveryBuild('boosting: a split parts any number of rows as a filter does', (lab) => {
+  const codes = Uint8Array.from({ length: 80 }, (_, i) => (i % 7 === 3 ? 255 : (i * 101) % 255));
+  const bins = lab.input(codes);
+  for (let count = 1; count <= 40; count++) {
+    const [bin, missingLeft] = [[0, 130, 254][count % 3]!, count % 2];
+    const order = Int32Array.from({ length: count }, (_, i) => count - 1 - i);
+    const isLeft = (row: number) =>
+      codes[2 * row] === 255 ? missingLeft === 1 : codes[2 * row]! <= bin;
+    const [rows, spare] = [lab.output(order), lab.output(order.byteLength)];
+    const left = lab.kernels.boost_part(count, rows, bins, 2, bin, missingLeft, 0, spare);
+    const parted = [...order.filter(isLeft), ...order.filter((row) => !isLeft(row))];
+    assert.equal([left, ...lab.i32(rows, count)], [order.filter(isLeft).length, ...parted]);
+  }
+  lab.check('rows');
+});
+
 test.run();

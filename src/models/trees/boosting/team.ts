@@ -140,6 +140,8 @@ export const growersOf = ({ workers, options }: Pick<Team, 'workers' | 'options'
 const [rowNs, findNs, mergeNs] = [0.7, 2.2, 0.3];
 /** Nanoseconds of a phase besides the work itself: for messages to all workers and back. */
 const phaseNs = 400_000;
+/** Factor by which the rows take longer in a team, whose workers share caches and wait for the slowest. */
+const crowding = 1.4;
 
 /** Nanoseconds of one thread to fill the histograms of a tree. */
 function fillNs({ data, options }: Pick<Team, 'data' | 'options'>): number {
@@ -182,7 +184,7 @@ export function growsAlone(setup: Setup<BoostOptions>): boolean {
   const fill = fillNs(setup);
   const histograms = (data as Samples).columns * cells * leaves;
   const alone = Math.ceil(outputs / workers) * (fill + findNs * histograms);
-  const each = fill / workers + (findNs + mergeNs * workers) * histograms;
+  const each = (crowding * fill) / workers + (findNs + mergeNs * workers) * histograms;
   return alone <= outputs * each + phaseNs * (levels + 2);
 }
 
