@@ -11,7 +11,7 @@ import { parse } from './arguments/parse.ts';
 import type { JobRequest } from './arguments/request.ts';
 import { guard } from '../launcher/guardian.ts';
 import { modelsFor } from './program-options.ts';
-import { isSmallJob, startSmallHost } from './small-job.ts';
+import { isSmallJob, leastThreads, startSmallHost } from './small-job.ts';
 import { screenOf, type Environment } from './environment.ts';
 import { failureJson, failureText, lineWidth, Renderer } from './render.ts';
 import { watch } from './watching.ts';
@@ -56,7 +56,7 @@ async function runJob(
   const given = forReader(typed, environment);
   const party = given.join && joinRun(given.join, environment.variables, hostname());
   const small = party === undefined && isSmallJob(given);
-  const alone = small && given.threads === undefined;
+  const alone = small && leastThreads(given) === 1;
   const asked = alone ? { ...given, job: { ...given.job, threads: 1 } as Job } : given;
   const request = party ? asRank(asked, party) : asked;
   const { deadlineMs, view } = request;

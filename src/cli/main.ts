@@ -4,7 +4,6 @@
 import { existsSync } from 'node:fs';
 import { warningSignals } from '../base/signals.ts';
 import { loadCompiled } from '../base/compiled.ts';
-import { limits } from '../base/limits.ts';
 import { areSmall } from '../base/small-files.ts';
 import { threadlessBytes } from '../jobs/small.ts';
 import { forkAhead, forkHost } from '../launcher/fork-host.ts';
@@ -41,8 +40,7 @@ const asksOnly = argv.some((argument) =>
 /** The files in the command line, as far as is known here; small jobs start no process. */
 const files = argv.filter((word) => existsSync(word));
 const [command = '', model] = argv;
-const isShared = argv.includes('--threads') && argv[argv.indexOf('--threads') + 1] !== '1';
-const most = isShared ? limits.slowJobBytes : threadlessBytes({ command, model });
+const most = threadlessBytes({ command, model });
 const isSmall = command !== 'launch' && files.length > 0 && areSmall(files, most);
 
 /** Number of host processes that the command will need. Processes started by a wrong guess are ended. */

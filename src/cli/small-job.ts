@@ -34,16 +34,21 @@ function filesOf(job: Job): readonly string[] | undefined {
   return [...('modelDirectory' in job ? [job.modelDirectory] : []), ...pathsOf(job)];
 }
 
-export function isSmallJob({ job, threads = 1, watch }: JobRequest): boolean {
+/** The threads that a job has whatever its size. */
+export const leastThreads = ({ job, threads = 1 }: JobRequest): number =>
+  job.command === 'train' && job.byWork === true ? 1 : threads;
+
+export function isSmallJob(request: JobRequest): boolean {
+  const { job, watch } = request;
   const files = watch === undefined ? filesOf(job) : undefined;
-  const most = threads > 1 ? limits.slowJobBytes : threadlessBytes(job);
+  const most = leastThreads(request) > 1 ? limits.slowJobBytes : threadlessBytes(job);
   const isSmall = files !== undefined && areSmall(files, most);
   return isSmall && !('modelDirectory' in job && hasOwnProgram(job.modelDirectory));
 }
 
 /** True if the job has threads: the requested ones, unless they would only wait for each other. */
-function hasThreads({ job, threads = 1 }: JobRequest): boolean {
-  return threads > 1 && bytesToRead(filesOf(job) ?? []) > limits.turnsBytes;
+function hasThreads(request: JobRequest): boolean {
+  return leastThreads(request) > 1 && bytesToRead(filesOf(request.job) ?? []) > limits.turnsBytes;
 }
 
 export function startSmallHost(request: JobRequest): HostProcess {

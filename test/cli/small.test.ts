@@ -67,8 +67,10 @@ test('small: models of a few passes do without threads on larger files, unless t
   };
   assert.ok(isSmall('logistic', large));
   assert.ok(isSmall('logistic', large, '--threads', '1'));
+  assert.ok(isSmall('logistic', large, '--threads', '2'), 'all defaults: at most two threads');
   for (const more of [
-    ['--threads', '2'],
+    ['--threads', '2', '--lambda', '0.1'],
+    ['--threads', '2', '--passes', '1000'],
     ['--path', '5'],
     ['--updates', 'independent'],
   ]) {
@@ -85,7 +87,7 @@ const lines = [
   ['mlr', '--consistency', 'bsp'],
   ['kmeans', '--clusters', '3'],
   ['pca', '--components', '2'],
-  ['dml'],
+  ['dml', '--passes', '20'],
 ];
 for (const line of some(lines, 2)) {
   test(`small: ${line[0]} has the model that threads find`, () => {

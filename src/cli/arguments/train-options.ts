@@ -95,7 +95,7 @@ const ofPrograms = {
   }),
 };
 
-const ofReads = {
+export const ofReads = {
   consistency,
   staleness,
   audit: flag('check reads against their staleness bound, schedules against their conflicts'),

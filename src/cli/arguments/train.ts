@@ -15,7 +15,7 @@ import { areAlike, givenOptions, ownOptions } from './model-options.ts';
 import { commonOptions, typedIn, valuesOf } from './option.ts';
 import type { CommandOption, Given, ValuesOf } from './option.ts';
 import type { JobRequest, ModelInfo } from './request.ts';
-import { trainGroups, trainOptions, watchOptions } from './train-options.ts';
+import { ending, ofReads, trainGroups, trainOptions, watchOptions } from './train-options.ts';
 import { firstPositional, isOption, partOf, readArguments, usage } from './values.ts';
 
 const pageHint =
@@ -158,6 +158,19 @@ function modelPart({ name, model, given }: Asked, set: readonly string[]) {
   };
 }
 
+/** Options of a run that change its steps, or that are about its workers. */
+const ofSteps = { ...ending, ...ofReads, partitions: true, ...watchOptions, log: true };
+
+/**
+ * True for a model of the library with all defaults. The sizes of data from which threads pay are measured for such
+ * trainings, so --threads is only their upper limit.
+ */
+function isUsual({ name, model, given }: Asked): boolean {
+  if (isProgramPath(name)) return false;
+  const names = [...model!.options.map((option) => option.name), ...Object.keys(ofSteps)];
+  return names.every((option) => given[option] === undefined);
+}
+
 function jobOf(asked: Asked, options: TrainOptions): TrainJob {
   const { name, model, data, given } = asked;
   const { out, outElse, partitions, passes, tolerance, seed, audit, spill, record } = options;
@@ -172,7 +185,7 @@ function jobOf(asked: Asked, options: TrainOptions): TrainJob {
     data,
     ...meansOf(given, [...data, ...judging.test]),
     // All threads of a recorded run work, since a replay needs the same number of threads.
-    ...(record === undefined && { byWork: given['threads'] === undefined }),
+    ...(record === undefined && { byWork: given['threads'] === undefined || isUsual(asked) }),
     ...policyFrom(consistency, staleness),
     out,
     outElse,
