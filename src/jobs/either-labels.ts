@@ -4,6 +4,7 @@
 import { statSync } from 'node:fs';
 import { SystemError } from '../base/errors.ts';
 import { together } from '../base/together.ts';
+import type { World } from '../base/world.ts';
 import { placeAt } from '../data/remote/address.ts';
 import { loadSamples } from '../data/load-samples.ts';
 import { shapeOfLabels, type LabelShape } from '../models/contract/label-shape.ts';
@@ -22,6 +23,17 @@ export function isLasting(
   if (given?.has(path) === true) return true;
   const found = statSync(placeAt(remote, path), { throwIfNoEntry: false });
   return found?.isFile() === true || (folders && found?.isDirectory() === true);
+}
+
+/** True if all hosts can read the files again. Hosts that borrow a file of rank 0 do not see it, so rank 0 decides. */
+export async function canReadAgain(
+  paths: readonly string[],
+  options: Parameters<typeof isLasting>[1] & { readonly folders: boolean },
+  world: World | undefined,
+): Promise<boolean> {
+  const own = paths.every((path) => isLasting(path, options, options.folders));
+  if (world === undefined) return own;
+  return (await together(world, 'files', (talk) => talk.exchange(own)))[0] === true;
 }
 
 const isOfData = (error: unknown): error is SystemError =>
@@ -85,14 +97,8 @@ async function readEither(
     place.arena.release(mark);
     return loadSamples(paths, { ...options, labels, kindOf }, place);
   };
-  // Hosts that borrow a file of rank 0 do not see it, so an error on one host is thrown on all. File names in a
-  // folder are numbers to predict only if the options say so.
-  const canRepeat = async (folders = false) => {
-    const { world } = place;
-    const own = paths.every((path) => isLasting(path, options, folders));
-    if (world === undefined) return own;
-    return (await together(world, 'files', (talk) => talk.exchange(own)))[0] === true;
-  };
+  // File names in a folder are numbers to predict only if the options say so.
+  const canRepeat = (folders = false) => canReadAgain(paths, { ...options, folders }, place.world);
   let refused: SystemError | undefined;
   let rows = 0;
   let shape: LabelShape = { kind: 'number', why: 'there are too many values for classes' };

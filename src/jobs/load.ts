@@ -20,6 +20,7 @@ import { tellingTexts } from './telling-columns.ts';
 import { openSession, worldOf } from './housing.ts';
 import type { JobHooks, TrainJob } from './job.ts';
 import { withParts } from './parts.ts';
+import { canReadAgain } from './either-labels.ts';
 import { readFor, type Read, type Trainable } from './reading.ts';
 import type { Loaded } from './train-result.ts';
 import { checkHeldBack, checkHolding, idleTimeText } from './unseen.ts';
@@ -151,16 +152,35 @@ async function begin(host: JobHost, { job: typed, hooks, given, folders }: Asked
   return { job, begun, world, model, from };
 }
 
+/** Reads the data. Several hosts read it again if the model wants it in other partitions, as it then has on one host. */
+async function readCut(host: JobHost, model: LooseModel, asked: Parameters<typeof readFor>[2]) {
+  const { job, hooks, world } = asked;
+  const mark = host.arena.mark();
+  const read = await readFor(host, model, asked);
+  if (world.size === 1 || job.partitions !== undefined) return { job, read };
+  const partitions = model.cutBy?.(read.data as never, job.options);
+  if (partitions === undefined) return { job, read };
+  const files = { given: job.input.opening?.given, remote: hooks.remote, folders: true };
+  if (!(await canReadAgain([...job.data, ...job.test], files, world))) return { job, read };
+  host.arena.release(mark);
+  const again = {
+    job: { ...job, partitions },
+    hooks: { ...hooks, onEvent: () => undefined },
+    world,
+  };
+  return { job: again.job, read: await readFor(host, model, again) };
+}
+
 /** Reads the data. The job that is returned also says how its words count, and whether its columns are scaled. */
 async function readData(
   host: JobHost,
-  { job, begun, world, model, from }: Awaited<ReturnType<typeof begin>>,
+  { job: given, begun, world, model, from }: Awaited<ReturnType<typeof begin>>,
   hooks: JobHooks,
 ): Promise<{ readonly job: TrainJob; readonly read: Read }> {
   const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
-  const idle = idleTimeText(job, world, from);
+  const idle = idleTimeText(given, world, from);
   if (idle) warn(idle);
-  const read = await readFor(host, model, { job, hooks, world });
+  const { job, read } = await readCut(host, model, { job: given, hooks, world });
   // TypeScript cannot know that the data has the kind that the model reads.
   const asked = { ...job, typed: job.typed ?? [], data: read.data as Samples };
   unusedLines(model, asked).forEach(warn);

@@ -62,6 +62,8 @@ for (const [name, options] of models) {
       const fit = async (data: Samples, from?: TrainedModel) => {
         const request = requestOf(name, data, options as never, {
           passes: 20,
+          // By default their number follows the columns.
+          partitions: 16,
           ...(from && { from }),
         });
         const outcome = await model.train(sessionOf(host), { ...request, audit: false });

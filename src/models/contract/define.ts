@@ -66,6 +66,7 @@ type Parts<Kind extends Dataset['kind'], O extends OptionTable, Data extends Dat
   | 'options'
   | 'everyday'
   | 'train'
+  | 'cutBy'
   | 'mustNotSpill'
   | 'needs'
   | 'writes'
@@ -90,6 +91,7 @@ type Parts<Kind extends Dataset['kind'], O extends OptionTable, Data extends Dat
   train(session: Session, request: TrainRequest<Data, ValuesOf<O>>): Promise<Learnt>;
   /** Evaluation of test data after training, if not by `evaluate`; false: `train` evaluates the test data itself. */
   readonly test?: Model<Data>['evaluate'] | false;
+  cutBy?(data: Data, options: ValuesOf<O>): number | undefined;
   mustNotSpill?(options: ValuesOf<O>): string | undefined;
   needs?(sketched: Sketched<Data>, options: ValuesOf<O>): number;
   writes?(data: Data, options: ValuesOf<O>): number;
@@ -173,6 +175,7 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
   options: table,
   train,
   state,
+  cutBy,
   mustNotSpill,
   needs,
   writes,
@@ -212,7 +215,10 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
         model: model.name,
         state,
       }) as typeof train | undefined;
-      const learnt = await (own ?? learn)(session, { ...request, options });
+      // Several hosts are bound to the partitions by which they have read their rows.
+      const cut = session.world.size === 1 ? cutBy : undefined;
+      const { partitions = cut?.(request.data, options) } = request;
+      const learnt = await (own ?? learn)(session, { ...request, partitions, options });
       const { run, facts: learntFacts, tensors: places, judge, ...found } = learnt;
       const data: Dataset = request.data;
       const facts = { ...(data.kind === 'samples' && columnFacts(data)), ...learntFacts };
@@ -235,6 +241,7 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
     },
     ...memoryRulesOf(table, { mustNotSpill, needs, writes, perColumn }),
     ...anew,
+    ...(cutBy && { cutBy: (data, given) => cutBy(data, valuesOf(table, given)) }),
     ...(unused && { unused: (given, data) => typed(unused(valuesOf(table, given), data)) }),
     ...(takesPairs && { takesPairs: (given) => takesPairs(valuesOf(table, given)) }),
   };

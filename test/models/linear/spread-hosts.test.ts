@@ -49,4 +49,11 @@ test('logistic has the same bits on one host and on several by default, with any
   }
 });
 
+test('logistic takes two partitions for small wide data, on three hosts too', async () => {
+  const line = `logistic ${broad} --tolerance 1e-3`;
+  const { objective } = await train(line, [1, 1, 1]);
+  assert.is((await train(`${line} --partitions 2`, [1])).objective, objective);
+  assert.is.not((await train(`${line} --partitions 16`, [1])).objective, objective);
+});
+
 test.run();

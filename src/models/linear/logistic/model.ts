@@ -16,7 +16,7 @@ import { jointOnly, refuseWeights, solveIndependent } from '../shared/independen
 import { placeSoftmax, placeWeights, predictWith } from '../mlr/predict.ts';
 import type { Session, TrainRequest } from '../../contract/model.ts';
 import { lossesNeed, solveLosses, type Solved } from './solve.ts';
-import { canSpread } from './solver/layout.ts';
+import { canSpread, fewLanes } from './solver/layout.ts';
 import { tensorAt } from '../../contract/begin.ts';
 import { requireTwoClasses } from '../../contract/labels.ts';
 import { columnFacts, defineModel, type Learnt } from '../../contract/define.ts';
@@ -176,6 +176,8 @@ export const logistic = defineModel({
   needs: (sketched, { l1Ratio: alpha, path, intercept, standardize }) =>
     lossesNeed(sketched, { alpha, path, intercept, standardize }),
   spreads: canSpread,
+  cutBy: (data, { l1Ratio, updates }) =>
+    l1Ratio === 0 && updates === 'joint' ? fewLanes(data) : undefined,
   state: logisticState,
   perColumn: {},
   train: estimating(

@@ -8,11 +8,12 @@ import type { PathPoint } from '../../contract/options.ts';
 import { bufferBytes, type Sketched } from '../../contract/needs.ts';
 import { bufferOf, run } from '../../contract/run.ts';
 import { momentBytes } from '../../moments.ts';
-import { areShared, hostsOf, wasSpread } from '../shared/several-hosts.ts';
+import { areShared, columnsMin, hostsOf, wasSpread } from '../shared/several-hosts.ts';
 import { spreadBytes } from '../shared/spread.ts';
 import {
   canSpread,
   facts,
+  isMargin,
   lanesOf,
   namesOf,
   narrowMax,
@@ -25,27 +26,31 @@ import { logisticSolve } from './solver/program.ts';
 
 type Request = Pick<TrainRequest<Samples>, 'data' | 'seed' | 'audit' | 'partitions'>;
 
+type Kind = Pick<LogisticOptions, 'alpha'> & Partial<LogisticOptions>;
+
 /**
  * On several hosts partitions are those by which rows were shared out, and one host takes as many, for the same bits.
  * It takes few where each partition needs much memory: for the second moments of L1, or whole vectors of many columns.
  */
-function cutOf(
-  world: World,
-  { data, partitions }: Pick<Request, 'data' | 'partitions'>,
-  options: Pick<LogisticOptions, 'alpha' | 'isSpread'>,
-): number {
-  if (partitions !== undefined) return partitions;
-  const isLight = options.isSpread || data.columns < (options.alpha > 0 ? narrowMax : spreadMin);
-  return world.size > 1 || isLight ? partitionsFor(world) : lanesOf(data);
+function cutOf(world: World, data: Samples, { alpha, isSpread = false }: Kind): number {
+  const isLight =
+    alpha > 0 ? data.columns < narrowMax : data.columns < spreadMin || canSpread(data);
+  return world.size > 1 || isSpread || isLight ? partitionsFor(world) : lanesOf(data);
 }
 
 /** True if a new run spreads its vectors. With L1 one host has faster ways (solver/block.ts, solver/cycles.ts). */
-const spreads = (
-  hosts: number,
+function spreads(
+  { hosts, partitions }: Readonly<Record<'hosts' | 'partitions', number>>,
   data: Samples,
-  { alpha, schedule = 'dynamic' }: Pick<LogisticOptions, 'alpha'> & Partial<LogisticOptions>,
-): boolean =>
-  canSpread(data) && (alpha === 0 || (areShared(hosts, data) && schedule === 'dynamic'));
+  { alpha, schedule = 'dynamic', classes, loss }: Kind,
+): boolean {
+  if (!canSpread(data)) return false;
+  if (alpha > 0) return areShared(hosts, data) && schedule === 'dynamic';
+  // Models with these losses come here for their spread vectors.
+  if (classes !== undefined || isMargin(loss)) return true;
+  // Spread vectors take more clocks, and a copy of the entries' columns: that pays where whole ones outweigh the rows.
+  return data.columns >= columnsMin || 2 * partitions * data.columns > data.nonzeros;
+}
 
 /** Bytes that a training by the solver allocates on one host. */
 export function lossesNeed(
@@ -55,8 +60,10 @@ export function lossesNeed(
   },
 ): number {
   const { data, threads, hosts = 1 } = sketched;
-  const options = { ...asked, isSpread: spreads(hosts, data, asked) };
-  const partitions = cutOf(soloWorld(threads), { data, partitions: undefined }, options);
+  const world = soloWorld(threads);
+  const isSpread = spreads({ hosts, partitions: partitionsFor(world) }, data, asked);
+  const options = { ...asked, isSpread };
+  const partitions = cutOf(world, data, options);
   const [vectors, width] = [namesOf(options).names.length, widthOf(options)];
   const spread = options.isSpread ? spreadBytes(data, { vectors, width, partitions, hosts }) : 0;
   const scales = asked.standardize ? momentBytes(sketched) : 0;
@@ -98,7 +105,9 @@ export async function solveLosses(
 ): Promise<Solved> {
   const { data, seed, audit } = request;
   const given = { ...usual, ...asked };
-  const isSpread = wasSpread(session) ?? spreads(hostsOf(session), data, given);
+  const was = wasSpread(session);
+  const { partitions = cutOf(session.world, data, { ...given, isSpread: was === true }) } = request;
+  const isSpread = was ?? spreads({ hosts: hostsOf(session), partitions }, data, given);
   if (isSpread && data.spill !== undefined) {
     const rule =
       '--checkpoint: the state is of a training with its rows in memory, and they are on disk now';
@@ -109,7 +118,6 @@ export async function solveLosses(
   }
   const options: LogisticOptions = { ...given, isSpread };
   if (audit) session.warn(nothingToAudit);
-  const partitions = cutOf(session.world, request, options);
   const done = await run(session, logisticSolve, { data, seed, audit, options, partitions });
   const { passes, wrong, solved, exhausted } = results.read(session, done);
   const { tolerance, scale, path, machines } = options;

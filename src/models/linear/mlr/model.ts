@@ -23,7 +23,7 @@ import {
 import { correlatedMax, results, type MlrBatchOptions } from './batch/layout.ts';
 import { mlrBatch } from './batch/program.ts';
 import { lossesNeed, solveLosses } from '../logistic/solve.ts';
-import { canSpread } from '../logistic/solver/layout.ts';
+import { canSpread, fewLanes } from '../logistic/solver/layout.ts';
 import { haveSharedVectors } from '../shared/several-hosts.ts';
 import { bufferBytes } from '../../contract/needs.ts';
 import { momentBytes } from '../../moments.ts';
@@ -286,6 +286,8 @@ export const mlr = defineModel({
     solver === 'batch' && method === 'ascent'
       ? '--method ascent begins with duals, which a model does not have: use --method descent'
       : undefined,
+  cutBy: (data, { solver, method }) =>
+    haveOdds(data) && solver === 'batch' && method === 'auto' ? fewLanes(data) : undefined,
   mustNotSpill({ solver, method, weights }) {
     if (weights !== undefined) return weightsInMemory;
     return solver === 'batch' && method === 'ascent' ? '--method ascent keeps rows' : undefined;

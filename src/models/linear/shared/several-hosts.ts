@@ -19,7 +19,7 @@ export const wasSpread = ({ keeping }: Session): boolean | undefined =>
 /** Entries per column: with fewer, vectors over the columns take more memory than the rows. */
 const entriesMax = 12;
 /** Number of columns whose whole vectors take more than 100 MB on each host. */
-const columnsMin = 1 << 20;
+export const columnsMin = 1 << 20;
 /**
  * Number of rows whose solution fits into a block (../logistic/solver/block.ts): L1 uses no more columns than there
  * are rows.

@@ -185,6 +185,19 @@ export function lanesOf({ rows, columns, nonzeros, storage }: Samples): number {
   return Math.min(lanes.most, Math.max(2, Math.floor(entries / lanes.entries)));
 }
 
+/** Sizes from which rows are worth all partitions, and so all workers of a large run. */
+const large = { entries: 1 << 24, columns: 1 << 20 } as const;
+
+/**
+ * Partitions for wide rows that are not large: one for each lane. In 16 partitions such rows take up
+ * to three times as long, since each partition has most of the columns.
+ */
+export function fewLanes(data: Samples): number | undefined {
+  const { nonzeros, columns } = data;
+  const isLarge = nonzeros >= large.entries || Math.min(columns, nonzeros) >= large.columns;
+  return isWide({ data }) && !isLarge ? lanesOf(data) : undefined;
+}
+
 /** Number of features in use from which columns are taken in turns, and the decrease that marks the end. */
 export const cycles = { least: 1536, closing: 3e-3 } as const;
 export function canCycle(setup: Setup<LogisticOptions>): boolean {
