@@ -94,30 +94,65 @@ export function takeOut(
   };
 }
 
+function place({ arena }: JobHost, values: TensorValues, type: Tensor['type']): number {
+  // Kernels read texts 8 bytes at a time, so there must be some room behind them.
+  const at = arena.allocate(values.byteLength + 8);
+  viewOf(arena, at, values.length, type).set(values);
+  return at;
+}
+
+type Contents = Pick<Fitted, 'model' | 'facts' | 'tensors'>;
+
 /** Copies a model's tensors into a host. */
-export function putIn(
-  host: JobHost,
-  { model, facts, tensors }: Pick<Fitted, 'model' | 'facts' | 'tensors'>,
-): TrainedModel {
+export function putIn(host: JobHost, { model, facts, tensors }: Contents): TrainedModel {
   const placed = tensors.map(({ values, ...tensor }) => {
-    // Kernels read texts 8 bytes at a time, so there must be some room behind them.
-    const at = host.arena.allocate(values.byteLength + 8);
-    viewOf(host.arena, at, values.length, tensor.type).set(values);
-    return { ...tensor, at };
+    return { ...tensor, at: place(host, values, tensor.type) };
   });
   return { model, facts, tensors: placed };
 }
 
-/** A fitted model, the options of its predictions, and other data of a call. */
-type Call<D> = { readonly fitted: Fitted; readonly options?: FitOptions; readonly data?: D };
+/**
+ * Like putIn, for calls that need few rows of a large model: `lay` copies these rows, and a tensor is copied whole when its
+ * place is first read. The caller must not release memory in between.
+ */
+export function lendTo(host: JobHost, { model, facts, tensors }: Contents): TrainedModel {
+  const lent = tensors.map(({ values, ...tensor }): Tensor => {
+    if (tensor.files) return { ...tensor, at: 0 };
+    const width = values.length / sizeOf(tensor).rows;
+    let whole: number | undefined;
+    let room = { at: 0, length: 0 };
+    return {
+      ...tensor,
+      get at() {
+        return (whole ??= place(host, values, tensor.type));
+      },
+      lay({ first, last }) {
+        const some = values.subarray(first * width, last * width);
+        if (some.length > room.length) {
+          room = { at: place(host, some, tensor.type), length: some.length };
+        } else viewOf(host.arena, room.at, some.length, tensor.type).set(some);
+        return room;
+      },
+    };
+  });
+  return { model, facts, tensors: lent };
+}
+
+/** A fitted model, the options of its predictions, other data of a call, and how the model gets into the host. */
+type Call<D> = {
+  readonly fitted: Fitted;
+  readonly options?: FitOptions;
+  readonly data?: D;
+  readonly put?: typeof putIn;
+};
 
 /** Runs `body` with the model in a host, and with `data` as it is at the time of the call. */
 export const onModel = <T, D = undefined>(
-  { fitted, options = {}, data }: Call<D>,
+  { fitted, options = {}, data, put = putIn }: Call<D>,
   body: (session: Session, trained: TrainedModel, data: D) => Promise<T>,
 ): Promise<T> =>
   onThreads('predict', options, data as D, (host, session, own) =>
-    body(session, putIn(host, fitted), own),
+    body(session, put(host, fitted), own),
   );
 
 const contents = new WeakMap<object, Fitted>();

@@ -23,6 +23,7 @@ import {
 import {
   floatsOf,
   keepFitted,
+  lendTo,
   onModel,
   saveFitted,
   requestFrom,
@@ -151,7 +152,8 @@ export class MfModel {
     const ratings = isNew ? ownRatings(user, items) : [];
     const [row = -1] = isNew ? [] : rowsOf([user], users, 'user');
     const known = [...rowsOf([...exclude], items, 'exclude')].filter((item) => item >= 0);
-    return this.#on(undefined, async (session, trained) => {
+    const call = { fitted: this.#fitted, options: this.#options, put: lendTo };
+    return onModel(call, async (session, trained) => {
       const ask = { users: [{ user: row, known, ratings }], top, leastRatings: minRatings };
       const [found] = await recommend(session, trained, ask);
       return (found?.items ?? []).map(({ item, score }) => ({ item: items.idOf(item), score }));

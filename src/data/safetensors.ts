@@ -108,9 +108,14 @@ export function closeFile(file: OpenFile): void {
   closeSync(file.fd);
 }
 
-/** Reads `bytes` bytes, or fewer at the end of the file. */
-export function readAt({ path, fd }: OpenFile, at: number, bytes: number): Uint8Array<ArrayBuffer> {
-  const whole = new Uint8Array(bytes);
+/** Reads `bytes` bytes, or fewer at the end of the file; to the beginning of `into`, if there is one. */
+export function readAt(
+  { path, fd }: OpenFile,
+  at: number,
+  bytes: number,
+  into = new Uint8Array(bytes),
+): Uint8Array<ArrayBuffer> {
+  const whole = into.subarray(0, bytes);
   try {
     return whole.subarray(0, readInto(fd, whole, at));
   } catch (cause) {

@@ -32,24 +32,36 @@ export const blockRows = (rowBytes: number): number =>
 
 export const hashOf = (bytes: Uint8Array): Buffer => createHash('sha256').update(bytes).digest();
 
+/** Readers by the files of their tensors: a service asks again and again, and a block is checked once. */
+const readers = new WeakMap<FiledTensor['files'], ReturnType<typeof readerOf>>();
+
 /** Reads rows of a tensor. @throws ERR_CHECKPOINT for rows that are not as they were saved */
-export function openRows({ name, files, ...tensor }: FiledTensor) {
+export function openRows(tensor: FiledTensor) {
+  const reader = readers.get(tensor.files) ?? readerOf(tensor);
+  readers.set(tensor.files, reader);
+  return reader;
+}
+
+function readerOf({ name, files, ...tensor }: FiledTensor) {
   const { rows, rowBytes } = sizeOf(tensor);
   const step = blockRows(rowBytes);
   const isRight = new Uint8Array(Math.ceil(rows / step));
-  let [held, block, last] = [-1, new Uint8Array(0), -1];
+  let [held, last] = [-1, -1];
+  let block: Uint8Array<ArrayBuffer> | undefined;
   const fileOf = (row: number) => files.find(({ last: end }) => row < end)!;
-  const read = (row: number, count: number) => {
+  const read = (row: number, count: number, into?: Uint8Array<ArrayBuffer>) => {
     const { file, at, first } = fileOf(row);
-    const bytes = readAt(file, at + (row - first) * rowBytes, count * rowBytes);
+    const bytes = readAt(file, at + (row - first) * rowBytes, count * rowBytes, into);
     if (bytes.length < count * rowBytes) throw broken(file.path, `tensor "${name}" is cut off`);
     return bytes;
   };
   /** Reads a block, and compares its hash when it is read first. */
   const readBlock = (number: number) => {
+    block ??= new Uint8Array(Math.min(step, rows) * rowBytes);
     if (number === held) return block;
+    held = -1;
     const from = number * step;
-    const bytes = read(from, Math.min(step, rows - from));
+    const bytes = read(from, Math.min(step, rows - from), block);
     const { file, first, hashes } = fileOf(from);
     const at = (number - first / step) * hashBytes;
     const isAsSaved = () => hashOf(bytes).equals(hashes!.subarray(at, at + hashBytes));
@@ -57,7 +69,7 @@ export function openRows({ name, files, ...tensor }: FiledTensor) {
       throw broken(file.path, `rows of "${name}" from ${from} on are not those that were saved`);
     }
     isRight[number] = 1;
-    [held, block] = [number, bytes];
+    held = number;
     return block;
   };
   return {

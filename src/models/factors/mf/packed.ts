@@ -138,7 +138,7 @@ export function packRows(
   const skip = factors.bias ? 2 : 0;
   const rowBytes = rowBytesOf(factors);
   const at = arena.allocate(count * rowBytes);
-  arena.wipe(at, count * rowBytes);
+  if (only || rowBytes > factors.rank * 4) arena.wipe(at, count * rowBytes);
   const pack = (name: string, bytes: number, lane: number) => {
     const tensor = trained.tensors.find((one) => one.name === name);
     if (tensor === undefined) return;

@@ -2,6 +2,7 @@
 // similar. Each partition has some of the users, and searches all items for each.
 import { SystemError } from '../../../base/errors.ts';
 import type { Ratings } from '../../../data/dataset.ts';
+import { placeIntegers, upTo } from '../../../data/lists.ts';
 import { sizeOf } from '../../../data/tensors.ts';
 import { align } from '../../../memory/address.ts';
 import type { Arena } from '../../../memory/arena.ts';
@@ -43,6 +44,8 @@ type MfRecommendOptions = {
   readonly top: number;
 };
 
+type Asked = Omit<MfRecommendOptions, 'ranking' | 'ratings'>;
+
 /**
  * The score of an item is pulled towards the mean, as if this many further ratings were at the mean. Default: the
  * mean number of ratings per item, but at least this.
@@ -62,30 +65,38 @@ const foundAt = ({ i32, f32 }: Arena, at: number, top: number, count: number): R
 /** Places of the lists of all users and of their lengths, and of scratch. */
 type Search = Readonly<Record<'found' | 'counts' | 'scratch', number>>;
 
-const scratchBytes = ({ size, top }: MfRecommendOptions) => align(size, 16) + top * 4 + 16;
+const scratchBytes = ({ size, top }: Asked) => align(size, 16) + top * 4 + 16;
 
-/** Writes the list of user number `k`. */
+type Tools = Pick<Session['host'], 'arena' | 'kernels'>;
+type Searched = Search & { readonly k: number };
+
+/** Writes the items of the list of user number `k`. */
 function search(
-  tools: Pick<Session['host'], 'arena' | 'kernels'>,
-  { size, ranking, ratings, rare, top, users }: MfRecommendOptions,
-  { found: lists, counts, scratch: marks, k }: Search & { readonly k: number },
+  { arena, kernels }: Tools,
+  { size, ranking, rare, top, users }: Omit<MfRecommendOptions, 'ratings'>,
+  { found: lists, counts, scratch: marks, k }: Searched,
 ): void {
-  const { arena, kernels } = tools;
   const { user, known } = users[k]!;
-  const same = marks + align(size, 16);
   arena.u8.copyWithin(marks, rare, rare + size);
   for (const item of known) arena.u8[marks + item] = 1;
   const found = lists + k * foundBytes(top);
   const own = ranking.users + user * ranking.rowBytes;
   const count = kernels.mf_top(size, ranking.rowBytes, top, marks, own, ranking.items, found);
   arena.i32[counts / 4 + k] = count;
-  // Predicted ratings take the places of the scores.
-  arena.i32.fill(user, same / 4, same / 4 + count);
-  const asked = { count, user: same, item: found, value: 0 };
-  predictRatings(tools, ratings, asked, {
-    out: found + top * 4,
-    sums: 0,
-  });
+}
+
+/** Writes the predicted ratings of the list of user number `k`. `item`: place of the items' rows, if not their numbers. */
+function rate(
+  tools: Tools,
+  { size, ratings, top, users }: MfRecommendOptions,
+  { found: lists, counts, scratch, k, item }: Searched & { readonly item?: number },
+): void {
+  const { i32 } = tools.arena;
+  const [found, count] = [lists + k * foundBytes(top), i32[counts / 4 + k]!];
+  const user = scratch + align(size, 16);
+  i32.fill(users[k]!.user, user / 4, user / 4 + count);
+  const asked = { count, user, item: item ?? found, value: 0 };
+  predictRatings(tools, ratings, asked, { out: found + top * 4, sums: 0 });
 }
 
 export const mfRecommend = defineProgram<
@@ -103,6 +114,7 @@ export const mfRecommend = defineProgram<
     for (let k = partition; k < users.length; k += ctx.partitions) {
       ctx.poll();
       search(ctx, options, { found, counts, scratch, k });
+      rate(ctx, options, { found, counts, scratch, k });
     }
   },
 });
@@ -233,27 +245,76 @@ type Guests = {
   readonly newcomers: readonly (readonly OwnRating[])[];
 };
 
+/** Packs the rows of some users, and of all items or of some. */
+function packed(
+  session: Session,
+  trained: TrainedModel,
+  factors: Factors,
+  { users, items }: { readonly users: readonly number[]; readonly items?: readonly number[] },
+): Scorer {
+  const { bias, mean, minimum: low, maximum: high } = factsOf(trained);
+  return {
+    rowBytes: rowBytesOf(factors),
+    users: packRows(session, trained, 'user', { factors, only: users }),
+    items: packRows(session, trained, 'item', { factors, ...(items && { only: items }) }),
+    bias,
+    mean,
+    low,
+    high,
+    userRows: 0,
+    itemRows: 0,
+  };
+}
+
 /** Packs the rows that rank items, and the rows that predict ratings. They may be the same. */
 function packBoth(
   session: Session,
   trained: TrainedModel,
   { known, newcomers }: Guests,
 ): Pick<MfRecommendOptions, 'ranking' | 'ratings'> {
-  const { bias, mean, minimum: low, maximum: high, choices } = factsOf(trained);
-  const only = [...known, ...newcomers.map(() => -1)];
+  const users = [...known, ...newcomers.map(() => -1)];
   const pack = (factors: Factors) => {
-    const users = packRows(session, trained, 'user', { factors, only });
-    const items = packRows(session, trained, 'item', { factors });
-    const rowBytes = rowBytesOf(factors);
-    return { rowBytes, users, items, to: users + known.length * rowBytes };
+    const rows = packed(session, trained, factors, { users });
+    return { ...rows, to: rows.users + known.length * rows.rowBytes };
   };
-  const rows = pack(ratingFactors(trained));
-  const ranking = choices ? pack(rankingFactors(trained)) : rows;
+  const ratings = pack(ratingFactors(trained));
+  const ranking = factsOf(trained).choices ? pack(rankingFactors(trained)) : ratings;
   if (newcomers.length > 0) {
-    solveNewcomers(session, trained, newcomers, rows);
-    if (ranking !== rows) sumNewcomers(session, trained, newcomers, ranking);
+    solveNewcomers(session, trained, newcomers, ratings);
+    if (ranking !== ratings) sumNewcomers(session, trained, newcomers, ranking);
   }
-  return { ratings: { ...rows, bias, mean, low, high, userRows: 0, itemRows: 0 }, ranking };
+  return { ratings, ranking };
+}
+
+/** Writes the lists of all users; returns their places. */
+async function searchAll(session: Session, trained: TrainedModel, asked: Asked, guests: Guests) {
+  const { host } = session;
+  const { arena } = host;
+  const { users, top } = asked;
+  const found = arena.allocate(users.length * foundBytes(top));
+  const lists = { found, counts: arena.allocate(users.length * 4) };
+  if (users.length > 1) {
+    const data: Ratings = { ...noRatings, users: factsOf(trained).users, items: asked.size };
+    const options = { ...asked, ...packBoth(session, trained, guests), ...lists };
+    await runHere(session, mfRecommend, { data, partitions: host.threads, options });
+  }
+  if (users.length !== 1) return lists;
+  // One user, as a service asks, takes less time than to ask a thread.
+  const one = { ...lists, scratch: arena.allocate(scratchBytes(asked)), k: 0 };
+  if (guests.newcomers.length > 0) {
+    const options = { ...asked, ...packBoth(session, trained, guests) };
+    search(host, options, one);
+    rate(host, options, one);
+    return lists;
+  }
+  const ranking = packed(session, trained, rankingFactors(trained), { users: guests.known });
+  search(host, { ...asked, ranking }, one);
+  // Only the items of the list need the factors that predict ratings.
+  const items = [...arena.i32.subarray(found / 4, found / 4 + arena.i32[lists.counts / 4]!)];
+  const ratings = packed(session, trained, ratingFactors(trained), { users: guests.known, items });
+  const item = placeIntegers(arena, upTo(items.length));
+  rate(host, { ...asked, ranking, ratings }, { ...one, item });
+  return lists;
 }
 
 /** The best items of every user; for unknown users the most popular ones. */
@@ -262,7 +323,7 @@ export async function recommend(
   trained: TrainedModel,
   { users: asked, top, leastRatings }: RecommendRequest,
 ): Promise<readonly Recommendations[]> {
-  const { users: size, items } = factsOf(trained);
+  const { items } = factsOf(trained);
   const isRated = await ratedUsers(session, trained);
   const newcomers = asked.flatMap(({ ratings = [] }) => (ratings.length > 0 ? [ratings] : []));
   const isKnown = ({ user, ratings = [] }: (typeof asked)[number]) =>
@@ -277,29 +338,8 @@ export async function recommend(
   const { arena } = session.host;
   const { marks, counts } = await rareItems(session, trained, leastRatings);
   const most = Math.min(top, items);
-  const options: MfRecommendOptions = {
-    ...packBoth(session, trained, guests),
-    size: items,
-    rare: marks,
-    users: users.filter(({ user }) => user >= 0),
-    top: most,
-  };
-  const lists = {
-    found: arena.allocate(options.users.length * foundBytes(most)),
-    counts: arena.allocate(options.users.length * 4),
-  };
-  if (options.users.length === 1) {
-    // One user, as a service asks, takes less time than to ask a thread.
-    search(session.host, options, {
-      ...lists,
-      scratch: arena.allocate(scratchBytes(options)),
-      k: 0,
-    });
-  } else {
-    const data: Ratings = { ...noRatings, users: size, items };
-    const partitions = session.host.threads;
-    await runHere(session, mfRecommend, { data, partitions, options: { ...options, ...lists } });
-  }
+  const own = { size: items, rare: marks, users: users.filter(({ user }) => user >= 0), top: most };
+  const lists = await searchAll(session, trained, own, guests);
   const strangers = users.filter(({ user }) => user < 0);
   const left = strangers.reduce((high, { known }) => Math.max(high, known.length), 0);
   const liked =
