@@ -5,6 +5,7 @@ import { assert } from '../base/assert.ts';
 import { SystemError } from '../base/errors.ts';
 import { align } from './address.ts';
 import { arenaEnd, controlIndex, controlLine, type Layout } from './layout.ts';
+import type { Kernels } from './signatures.ts';
 
 const UNIT_BYTES = 16;
 
@@ -28,8 +29,10 @@ export type Arena = {
    * zero already: they are not touched, so they cost neither time nor room until somebody writes.
    */
   clear(at: number, bytes: number): void;
-  /** Makes any bytes zero, several times as fast as `u8.fill`, which writes shared memory byte by byte. */
+  /** Makes any bytes zero, many times as fast as `u8.fill`, which writes shared memory byte by byte. */
   wipe(at: number, bytes: number): void;
+  /** Copies bytes, up to three times as fast as `u8.copyWithin`. The two places may overlap. */
+  copy(to: number, from: number, bytes: number): void;
   /** The first free byte: pass it to `release` to give back everything allocated after it. */
   mark(): number;
   /** Frees everything that was allocated after `mark`. Only the supervisor calls it, between runs. */
@@ -55,6 +58,14 @@ export function allocateCleared(arena: Arena, bytes: number): number {
   return at;
 }
 
+/** This thread's kernels that clear and copy the bytes of a memory, once it has any. */
+export const movers = new WeakMap<
+  WebAssembly.Memory,
+  Partial<Pick<Kernels, 'bytes_zero' | 'bytes_copy'>>
+>();
+/** Fewer bytes are not worth the call of a kernel. */
+const movedMin = 128;
+
 function wipeBytes({ u8, f64 }: Pick<Arena, 'u8' | 'f64'>, at: number, bytes: number): void {
   const end = at + bytes;
   const first = Math.min(align(at, 8), end);
@@ -64,11 +75,27 @@ function wipeBytes({ u8, f64 }: Pick<Arena, 'u8' | 'f64'>, at: number, bytes: nu
   u8.fill(0, last, end);
 }
 
+function openMoves(memory: WebAssembly.Memory, views: Pick<Arena, 'u8' | 'f64'>) {
+  const moversOf = (bytes: number) => (bytes < movedMin ? undefined : movers.get(memory));
+  return {
+    wipe: (at: number, bytes: number): void => {
+      const zero = moversOf(bytes)?.bytes_zero;
+      if (zero) zero(bytes, at);
+      else wipeBytes(views, at, bytes);
+    },
+    copy: (to: number, from: number, bytes: number): void => {
+      const copy = moversOf(bytes)?.bytes_copy;
+      if (copy) copy(bytes, from, to);
+      else views.u8.copyWithin(to, from, from + bytes);
+    },
+  };
+}
+
 /** Wraps a shared memory; `initialize` only in the thread that created it. */
 export function openArena(memory: WebAssembly.Memory, layout: Layout, initialize = false): Arena {
   const { buffer } = memory;
   const [i32, u8, f64] = [new Int32Array(buffer), new Uint8Array(buffer), new Float64Array(buffer)];
-  const wipe = (at: number, bytes: number) => wipeBytes({ u8, f64 }, at, bytes);
+  const { wipe, copy } = openMoves(memory, { u8, f64 });
   const cell = controlIndex(controlLine.arena);
   const loadersCell = controlIndex(controlLine.arena, 1);
   const usedCell = controlIndex(controlLine.arena, 2);
@@ -118,6 +145,7 @@ export function openArena(memory: WebAssembly.Memory, layout: Layout, initialize
       if (end > scratch) wipe(Math.max(at, scratch), end - Math.max(at, scratch));
     },
     wipe,
+    copy,
     mark,
     release,
     reserveScratch(loaders) {

@@ -3,6 +3,7 @@
 import { assert } from '../base/assert.ts';
 import { SystemError } from '../base/errors.ts';
 import { hasPackageFile, readPackageFile } from '../base/package-files.ts';
+import { movers } from './arena.ts';
 import type { Kernels } from './signatures.ts';
 
 export type KernelVariant = 'release' | 'relaxed' | 'debug';
@@ -75,6 +76,7 @@ export function instantiate(
     const { exports } = new WebAssembly.Instance(module, { env: { memory } });
     instance = { module, kernels: exports as unknown as Kernels };
     opened.set(memory, instance);
+    movers.set(memory, instance.kernels);
   }
   return meter === undefined ? instance.kernels : meter(instance.kernels, memory);
 }

@@ -118,7 +118,7 @@ function takeEntries<Block extends Pick<SampleBlock, 'target' | 'rowStart' | 'in
 }
 
 export function takeSamples(arena: Arena, data: Samples, rows: ArrayLike<number>): Samples {
-  const { i32, u8, f64 } = arena;
+  const { i32, f64 } = arena;
   const count = rows.length;
   // Kernels read dense rows 16 bytes at a time.
   const room = (bytes: number) => arena.allocate(bytes + 16);
@@ -130,7 +130,7 @@ export function takeSamples(arena: Arena, data: Samples, rows: ArrayLike<number>
   if (!isSparse) {
     places.forEach(({ block, at }, i) => {
       const from = block.x + at * rowBytes;
-      u8.copyWithin(x + i * rowBytes, from, from + rowBytes);
+      arena.copy(x + i * rowBytes, from, rowBytes);
     });
   }
   const { groups, times, weights, offsets, targets } = data;

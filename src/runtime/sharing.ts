@@ -50,7 +50,7 @@ const copyWithin =
   (arena: Arena, spaces: Spaces): Sharing['send'] =>
   (_, { at, bytes }, { name, piece, first = 0 }) => {
     const target = spaces.at({ space: spaces.pieceOf(name, piece), from: first, bytes });
-    arena.u8.copyWithin(target, at, at + bytes);
+    arena.copy(target, at, bytes);
   };
 
 function alone(arena: Arena, plan: RunPlan): OpenSharing {

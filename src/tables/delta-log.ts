@@ -111,7 +111,7 @@ export function openDeltaLog(arena: Arena, at: number, bytes: number): DeltaLog 
       checkRows(table, first, count);
       const body = count * table.rowBytes;
       const values = append(table, recordKind.range, first, count, body);
-      u8.fill(0, values, values + body);
+      arena.wipe(values, body);
       return values;
     },
     rows(table, rowsAt, count) {
@@ -120,7 +120,7 @@ export function openDeltaLog(arena: Arena, at: number, bytes: number): DeltaLog 
       const keyBytes = pad(count * 4);
       const body = keyBytes + count * table.rowBytes;
       const keys = append(table, recordKind.rows, 0, count, body);
-      u8.copyWithin(keys, rowsAt, rowsAt + count * 4);
+      arena.copy(keys, rowsAt, count * 4);
       u8.fill(0, keys + keyBytes, keys + body);
       return keys + keyBytes;
     },
@@ -141,7 +141,7 @@ export function openDeltaLog(arena: Arena, at: number, bytes: number): DeltaLog 
       const before = i32[index + 3] ?? 0;
       const columns = lastRecord + HEADER_BYTES;
       const values = columns + pad(before * 4);
-      u8.copyWithin(columns + pad(count * 4), values, values + count * 4);
+      arena.copy(columns + pad(count * 4), values, count * 4);
       i32[index + 3] = count;
       i32[at / 4] = columns + 2 * pad(count * 4) - at;
     },

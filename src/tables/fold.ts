@@ -155,7 +155,7 @@ export function forget(
     const rows = rangeOf(table.rows, share.of, share.index);
     if (!table.replaces || rows.first === rows.last) return [];
     const { at, rowBytes } = table;
-    arena.u8.fill(0, at + rows.first * rowBytes, at + rows.last * rowBytes);
+    arena.wipe(at + rows.first * rowBytes, (rows.last - rows.first) * rowBytes);
     return [{ table: table.id, rows }];
   });
 }

@@ -101,7 +101,7 @@ function openHand({ i32, u8 }: Arena, cache: CachePlan, marks: CacheMarks) {
 export type RowCache = ReturnType<typeof openRowCache>;
 
 export function openRowCache(arena: Arena, table: TablePlan, cache: CachePlan, marks: CacheMarks) {
-  const { i32, u8 } = arena;
+  const { i32 } = arena;
   const { own, slots, map, slotWords, gone } = cache;
   const { rowBytes } = table;
   const word = (slot: number, index: number) => slotWords / 4 + 4 * slot + index;
@@ -123,7 +123,7 @@ export function openRowCache(arena: Arena, table: TablePlan, cache: CachePlan, m
       i32[word(slot, 0)] = row + 1;
       i32[map / 4 + row] = slot + 1;
       const place = cache.at + slot * rowBytes;
-      u8.fill(0, place, place + rowBytes);
+      arena.wipe(place, rowBytes);
       return slot;
     },
     /** @throws ERR_LIMIT when all slots are pinned. */

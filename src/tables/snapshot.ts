@@ -59,8 +59,8 @@ function takeSparse(arena: Arena, kernels: Kernels, room: Room, table: TablePlan
     const row = sparseRow(arena, table, rowOf(i));
     const entry = [free / 16, row.count, row.count, 0];
     arena.i32.set(entry, (directory + i * directoryBytes) / 4);
-    arena.u8.copyWithin(free, row.columns, row.columns + row.count * 4);
-    arena.u8.copyWithin(free + row.count * 4, row.values, row.values + row.count * 4);
+    arena.copy(free, row.columns, row.count * 4);
+    arena.copy(free + row.count * 4, row.values, row.count * 4);
     if (table.order === 'value') {
       kernels.entries_rank(isFloat, row.count, free, free + row.count * 4);
     }
@@ -88,7 +88,7 @@ export function openSnapshots(
       if (rows === undefined) {
         const bytes = table.rows * table.rowBytes;
         const copy = room(bytes);
-        arena.u8.copyWithin(copy, table.at, table.at + bytes);
+        arena.copy(copy, table.at, bytes);
         return copy;
       }
       const copy = room(rows.count * table.rowBytes);

@@ -65,8 +65,8 @@ export function mergeSparseRow(place: FoldPlace, table: TablePlan, record: Delta
     while (capacity < count) capacity *= 2;
     columns = arena.allocate(capacity * 8);
   }
-  arena.u8.copyWithin(columns, place.scratch, place.scratch + count * 4);
-  arena.u8.copyWithin(columns + capacity * 4, outValues, outValues + count * 4);
+  arena.copy(columns, place.scratch, count * 4);
+  arena.copy(columns + capacity * 4, outValues, count * 4);
   arena.i32.set([columns / 16, count, capacity], (table.at + record.first * directoryBytes) / 4);
   return -1;
 }

@@ -146,7 +146,7 @@ function openCentres(ctx: Ctx, rows: AllRows<Maps>, shape: Shape) {
   const counted = ctx.buffer('counted');
   const parts = Math.ceil(shape.rows / (options.batchSize || shape.rows));
   const copy = (from: number, to: number, count = clusters) =>
-    arena.u8.copyWithin(to, from, from + count * columns * 4);
+    arena.copy(to, from, count * columns * 4);
   /** Writes the means from `sums` to `next`; returns the inertia of the current centres. */
   const step = (sums: number) =>
     kernels.kmeans_step(clusters, columns, scales, means, centres, sums, next);

@@ -123,7 +123,7 @@ export async function openCurves(asked: Asked, sample: Samples, unit: Unit) {
     const mark = arena.mark();
     const data = denseRows(host, rows, rows.rows * given.length);
     const to = data.blocks[0]!.x;
-    given.forEach((_, i) => arena.u8.copyWithin(to + i * rowsBytes, cells, cells + rowsBytes));
+    given.forEach((_, i) => arena.copy(to + i * rowsBytes, cells, rowsBytes));
     columns.forEach((column, c) =>
       putCells(arena, data, column, (row) => given[Math.floor(row / rows.rows)]!.cells[c]!),
     );

@@ -131,7 +131,7 @@ export const neighboursFind = defineProgram<FindOptions, PartitionWork, FindStat
       findPoints(ctx, { count, directory }, own === 0 ? 0 : own + first * 4);
       for (let i = 0; i < count && kept > 0; i++) {
         const from = lists + i * most * 8;
-        arena.u8.copyWithin(ctx.buffer('near') + (first + i) * kept * 8, from, from + kept * 8);
+        arena.copy(ctx.buffer('near') + (first + i) * kept * 8, from, kept * 8);
       }
       choices.forEach((choice, i) => {
         const found = [count, most, choice, lists, targets, weights, K] as const;

@@ -170,7 +170,7 @@ async function placePoints(session: Session, data: Samples, { scaling, from, bef
   const points = bufferOf(run, 'points');
   if (from !== undefined) {
     const known = tensorAt(from, 'points');
-    arena.u8.copyWithin(points, known, known + before * columns * 4);
+    arena.copy(points, known, before * columns * 4);
   }
   return {
     run,
@@ -188,7 +188,7 @@ async function placeEntries(session: Session, data: Samples, { scaling, from, be
   const place = (name: string, count: number) => {
     const at = bufferOf(run, name);
     const first = from && tensorAt(from, name);
-    if (first !== undefined) arena.u8.copyWithin(at, first, first + count * 4);
+    if (first !== undefined) arena.copy(at, first, count * 4);
     return at;
   };
   const [starts, columns, values] = [
@@ -233,7 +233,7 @@ export async function place(
   const isListed = hasLists(arena, data, placing);
   const { run, ...points } = await (isListed ? placeEntries : placePoints)(session, data, placing);
   const targets = bufferOf(run, 'targets');
-  if (before > 0) arena.u8.copyWithin(targets, at('targets'), at('targets') + before * 4);
+  if (before > 0) arena.copy(targets, at('targets'), before * 4);
   const { columns, classes } = data;
   const rows = before + data.rows;
   const type = classes.length > 0 ? 'I32' : 'F32';

@@ -15,7 +15,7 @@ function unscaled({ host: { arena } }: Session, trained: TrainedModel, layer: La
   const [inputs = 0, units = 0] = layer.weights.shape;
   const copy = (tensor: Tensor, rows: number): Tensor => {
     const at = arena.allocate(rows * units * 4 + 16);
-    arena.u8.copyWithin(at, tensor.at, tensor.at + rows * units * 4);
+    arena.copy(at, tensor.at, rows * units * 4);
     return { ...tensor, at };
   };
   const own = { weights: copy(layer.weights, inputs), bias: copy(layer.bias, 1) };

@@ -95,9 +95,9 @@ function packEntries(writer: Writer, source: Source, count: number, entries: num
   const header = { table: table.id, kind: sectionKind.entries, encoding, first: entries, count };
   const bytes = 8 * count + entries * (4 + widthOf(encoding));
   const body = writer.section(header, bytes);
-  arena.u8.copyWithin(body, list, list + 4 * count);
+  arena.copy(body, list, 4 * count);
   const counts = body + 4 * count;
-  arena.u8.copyWithin(counts, entryCounts, entryCounts + 4 * count);
+  arena.copy(counts, entryCounts, 4 * count);
   const columns = counts + 4 * count;
   const out = columns + 4 * entries;
   const values = encoding === encodings.full ? out : decoded;
@@ -132,7 +132,7 @@ export function packListed(
   const { names, picks, count } = rows;
   const header = { table: table.id, kind: sectionKind.rows, encoding, first: 0, count };
   const body = writer.section(header, count * (4 + table.columns * widthOf(encoding)));
-  writer.place.arena.u8.copyWithin(body, names, names + 4 * count);
+  writer.place.arena.copy(body, names, 4 * count);
   copyRows(writer.place, source, { list: picks, first: 0, count }, body + 4 * count);
 }
 

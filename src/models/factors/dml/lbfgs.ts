@@ -24,7 +24,7 @@ export function openVectors({ arena, kernels }: Memory, at: number, length: numb
     turn: (i: number) => place(5 + memory + i),
     dot: (x: number, y: number) => kernels.f64_dot(length, x, y),
     add: (a: number, x: number, y: number) => kernels.f64_axpy(length, a, x, y),
-    copy: (x: number, y: number) => arena.u8.copyWithin(y, x, x + length * 8),
+    copy: (x: number, y: number) => arena.copy(y, x, length * 8),
   };
 }
 type Vectors = ReturnType<typeof openVectors>;

@@ -68,7 +68,7 @@ export const dmlProgram = mapRows({
         eachBlock(ctx, rows, place, ({ first, count, z, times }) => {
           times(factor);
           const to = at('z') + first * width * 4;
-          ctx.arena.u8.copyWithin(to, z, z + count * width * 4);
+          ctx.arena.copy(to, z, count * width * 4);
         });
         ctx.share('z', at('z') - ctx.buffer('z'), rows[1] * width * 4);
       });
@@ -149,7 +149,7 @@ type Maps = Readonly<Record<'place' | 'turn', (ctx: never, rows: never) => void>
 /** The map L at `vectors.point`, and operations on L and the pairs. */
 function openMap(ctx: Ctx, rows: AllRows<Maps>, { d, n, rank, width, data }: Shape) {
   const { arena, kernels, options } = ctx;
-  const { f32, f64, u8 } = arena;
+  const { f32, f64 } = arena;
   const { lambda, margin, scales } = options;
   const [near, far] = [ctx.buffer('near'), ctx.buffer('far')];
   const [nearCount, farCount] = [options.near.count, options.far.count];
@@ -170,7 +170,7 @@ function openMap(ctx: Ctx, rows: AllRows<Maps>, { d, n, rank, width, data }: Sha
     const packed = packFactor(ctx, data, { V, panels, width });
     ctx.share(packed, 0, factorBytes(data, width)[packed]);
     yield* rows.map('place', 0);
-    u8.fill(0, U, U + n * width * 4);
+    arena.wipe(U, n * width * 4);
   }
   return {
     vectors,

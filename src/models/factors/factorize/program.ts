@@ -191,7 +191,7 @@ export const factorizeRows = mapRows({
       /** The codes times the weights of their rows, at z. They are added to `sizes`. */
       const weigh = (count: number, weights: number, w: number, z: number) => {
         arena.f32.fill(0, work / 4, work / 4 + width);
-        arena.u8.copyWithin(z, w, w + count * width * 4);
+        arena.copy(z, w, count * width * 4);
         kernels.rows_shift(count, width, work, weights, z, sizes);
         return z;
       };
@@ -229,7 +229,7 @@ export const factorizeRows = mapRows({
           penalize(count, weights, w);
           if (data.storage === 'csr') return;
           // The residuals of the rows: computed directly, nothing cancels if they are small.
-          arena.u8.copyWithin(z, w, w + count * width * 4);
+          arena.copy(z, w, count * width * 4);
           kernels.f32_scale(count * width, -1, z);
           block.add(ctx.buffer('across'));
           add(squaresOf(ctx, { count, length: align(d, 4), x, weights }) / 2);

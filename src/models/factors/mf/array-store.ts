@@ -62,7 +62,7 @@ function inFile({ arena, buffer }: Tools, spill: RatingFile): ArrayStore {
   const copied = (arrays: Made): Kept => {
     const offsets = arrays.map(({ at, bytes }) => {
       const own = arena.allocate(bytes + 16);
-      arena.u8.copyWithin(own, at, at + bytes);
+      arena.copy(own, at, bytes);
       return own;
     });
     return { unit: 0, bytes: 0, offsets };

@@ -77,7 +77,7 @@ function search(
   { found: lists, counts, scratch: marks, k }: Searched,
 ): void {
   const { user, known } = users[k]!;
-  arena.u8.copyWithin(marks, rare, rare + size);
+  arena.copy(marks, rare, size);
   for (const item of known) arena.u8[marks + item] = 1;
   const found = lists + k * foundBytes(top);
   const own = ranking.users + user * ranking.rowBytes;

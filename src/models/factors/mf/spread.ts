@@ -184,7 +184,7 @@ export function showItems(ctx: MfContext, part: number, { name, rowBytes }: Name
   const { first, count, rows } = rowsOf(ctx, 'item', part, name);
   const [from, bytes] = [first * rowBytes, count * rowBytes];
   const to = ctx.buffer('shownItems') + from;
-  ctx.arena.u8.copyWithin(to, rows, rows + bytes);
+  ctx.arena.copy(to, rows, bytes);
   ctx.share('shownItems', from, bytes);
 }
 

@@ -82,7 +82,7 @@ function codingVectors({ host: { arena, kernels } }: Session, trained: TrainedMo
   const factors = whitening(facts);
   if (factors === undefined) return vectors;
   const own = arena.allocate(components * features * 4 + 16);
-  arena.u8.copyWithin(own, vectors, vectors + components * features * 4);
+  arena.copy(own, vectors, components * features * 4);
   factors.forEach((factor, t) => kernels.f32_scale(features, factor, own + t * features * 4));
   return own;
 }

@@ -180,7 +180,7 @@ function startPartition(lane: Lane, p: number, fold: number): void {
   const columns = columnsAt(lane, p);
   const offset = rowOffset(lane, p);
   const vector = (name: 'v' | 'z' | 'mask' | 'y') => lane.at(name) + offset;
-  arena.u8.copyWithin(vector('v'), vector('y'), vector('y') + columns.length * 8);
+  arena.copy(vector('v'), vector('y'), columns.length * 8);
   const sums = lane.at('sums') + p * sumsLine;
   let kept = columns.rows;
   if (lane.masked) {

@@ -121,7 +121,7 @@ function renumber(
   const { arena, kernels } = ctx;
   let next = to;
   eachRun(ctx, rows, (at, count) => {
-    arena.u8.copyWithin(next, at, at + count * 4);
+    arena.copy(next, at, count * 4);
     kernels.occurring_number(count, next, marks, before);
     kernels.i32_remap(count, places, next, next);
     next += count * 4;

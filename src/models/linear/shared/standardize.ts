@@ -123,7 +123,7 @@ function scaledModel(
       arena.f64[inverse / 8 + j] = factor > 0 ? 1 / factor : 0;
     }
     const at = arena.allocate(columns * classes * 4);
-    arena.u8.copyWithin(at, tensor.at, tensor.at + columns * classes * 4);
+    arena.copy(at, tensor.at, columns * classes * 4);
     kernels.weights_restore(columns, classes, inverse, means, at, 0, work);
     return { ...tensor, at };
   });

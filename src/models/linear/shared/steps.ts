@@ -63,10 +63,10 @@ export function doSteps({ arena, kernels }: Tools, place: Place, steps: readonly
     }
     switch (step[0]) {
       case 'clear':
-        arena.f64.fill(0, at(step[1]) / 8, endOf(step[1]) + width);
+        arena.wipe(at(step[1]), (columns + width) * 8);
         break;
       case 'copy':
-        arena.u8.copyWithin(at(step[2]), at(step[1]), (endOf(step[1]) + width) * 8);
+        arena.copy(at(step[2]), at(step[1]), (columns + width) * 8);
         break;
       case 'put':
         if (typeof step[2] === 'number') {

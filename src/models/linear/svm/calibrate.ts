@@ -85,7 +85,7 @@ export async function learnMap(
   const map = arena.allocate((width + 1) * width * 4);
   const copy = (name: string, rows: number, to: number) => {
     const from = tensorAt(learnt.trained, name);
-    arena.u8.copyWithin(to, from, from + rows * width * 4);
+    arena.copy(to, from, rows * width * 4);
   };
   copy('weights', width, map);
   copy('intercept', 1, map + width * width * 4);

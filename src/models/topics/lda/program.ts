@@ -98,7 +98,7 @@ function sampleBlock(ctx: LdaContext, block: number, { round }: { readonly round
   const [row, column] = [Math.floor(block / grid), block % grid];
   receiveBlock(ctx, column);
   const copy = ctx.buffer('copies') + row * topics * 4;
-  arena.u8.copyWithin(copy, ctx.buffer('totals'), ctx.buffer('totals') + topics * 4);
+  arena.copy(copy, ctx.buffer('totals'), topics * 4);
   const opens = round < ctx.options.windows * grid;
   const given = opens ? ctx.options.from : undefined;
   if (given !== undefined) ctx.kernels.i32_add(topics, given.totals, copy);

@@ -13,7 +13,7 @@ function zero(
   name: string,
   bytes: number,
 ) {
-  arena.u8.fill(0, buffer(name), buffer(name) + bytes);
+  arena.wipe(buffer(name), bytes);
 }
 
 /** Range of the documents on this host; empty if it has no part. */
@@ -71,7 +71,7 @@ export function placeHere(
     const starts = at('tokenStarts') + document * 4;
     end = kernels.medlda_tokens(documents, end, rowStart, index, count, starts, at('tokenWords'));
     const targets = at('targets') + document * 4;
-    arena.u8.copyWithin(targets, target, target + documents * 4);
+    arena.copy(targets, target, documents * 4);
     document += documents;
   }
   const tokens = at('tokenTopics') / 4;
@@ -83,7 +83,7 @@ export function placeHere(
   zero(ctx, 'eta', classes.length * row);
   for (let t = 0; options.from !== undefined && t < classes.length; t++) {
     const weights = options.from.weights + t * options.topics * 4;
-    arena.u8.copyWithin(at('eta') + t * row, weights, weights + options.topics * 4);
+    arena.copy(at('eta') + t * row, weights, options.topics * 4);
   }
   zero(ctx, 'etaSums', classes.length * options.topics * 8);
   ctx.share('tokenStarts', here.first * 4, (here.last + 1 - here.first) * 4);

@@ -75,7 +75,7 @@ function sampleBlock(ctx: MedldaContext, block: number, { opening, round }: Samp
   const { from } = options;
   const copy = ctx.buffer('copies') + row * options.topics * 4;
   const totals = ctx.buffer('totals');
-  arena.u8.copyWithin(copy, totals, totals + options.topics * 4);
+  arena.copy(copy, totals, options.topics * 4);
   writeAddress(arena, state.plan + 4 * planTotals, copy);
   const prng = streamOf(ctx, round, row);
   const words = [blockStart(ctx, column), blockStart(ctx, column + 1)] as const;

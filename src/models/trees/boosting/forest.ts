@@ -105,7 +105,7 @@ export function beginForest(ctx: Ctx): Sizes {
   if (first === undefined) return { trees: 0, nodes: 0, words: 0 };
   for (const [name, bytes] of Object.entries(forestParts(first))) {
     const from = first.at[name]!;
-    ctx.arena.u8.copyWithin(ctx.buffer(name), from, from + bytes);
+    ctx.arena.copy(ctx.buffer(name), from, bytes);
   }
   const { trees, nodes, words } = first;
   return { trees, nodes, words };

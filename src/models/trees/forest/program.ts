@@ -237,7 +237,7 @@ function growTree(ctx: PushContext<GrowOptions, State>, growing: Growing, tree: 
 function placeTrees(ctx: PushContext<GrowOptions, State>, { room }: Growing, behind: Count): void {
   for (const { part, at, bytes } of room.take()) {
     const from = countOf(behind, part) * sizes[part];
-    ctx.arena.u8.copyWithin(ctx.buffer(part) + from, at, at + bytes);
+    ctx.arena.copy(ctx.buffer(part) + from, at, bytes);
     ctx.share(part, from, bytes);
   }
 }
@@ -292,7 +292,7 @@ function beginForest(ctx: Ctx, most: Count): Done {
   if (first === undefined) return done;
   const { bags, ...known } = bytesOf(ctx, done);
   for (const [name, bytes] of Object.entries(known)) {
-    ctx.arena.u8.copyWithin(ctx.buffer(name), first.at[name]!, first.at[name]! + bytes);
+    ctx.arena.copy(ctx.buffer(name), first.at[name]!, bytes);
   }
   // The training rows of these trees are unknown, so the trees count as grown on all rows and evaluate none.
   ctx.arena.u8.fill(255, ctx.buffer('bags'), ctx.buffer('bags') + bags);

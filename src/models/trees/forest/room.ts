@@ -96,7 +96,7 @@ export function openRoom(arena: Arena, tree: Count, classes: number) {
     for (const part of parts) {
       const bytes = (countOf(used, part) + countOf(grown, part)) * sizes[part];
       const to = arena.allocate(countOf(size, part) * sizes[part] + 16);
-      arena.u8.copyWithin(to, at[part], at[part] + bytes);
+      arena.copy(to, at[part], bytes);
       at[part] = to;
     }
   };

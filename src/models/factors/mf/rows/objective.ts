@@ -33,7 +33,7 @@ export function* moments(ctx: Scheduler<RowsOptions>, side: Side): Walk<void> {
   }
   const cells = lanes * lanes;
   const [from, to] = [ctx.buffer('moments'), ctx.buffer(`${side}Moments`)];
-  ctx.arena.u8.copyWithin(to, from, from + cells * 4);
+  ctx.arena.copy(to, from, cells * 4);
   for (let group = 1; group < momentGroups; group++) {
     ctx.kernels.f32_add(cells, from + group * cells * 4, to);
   }

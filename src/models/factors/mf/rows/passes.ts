@@ -126,7 +126,7 @@ function putTogether(ctx: Scheduler<RowsOptions>, state: State): void {
     const all = arena.allocate(size * rowBytes);
     const parts = Array.from({ length: grid }, (_, part) => rowsOf(ctx, side, part));
     for (const { first, count, rows } of parts) {
-      arena.u8.copyWithin(all + first * rowBytes, rows, rows + count * rowBytes);
+      arena.copy(all + first * rowBytes, rows, count * rowBytes);
     }
     for (const { first, count, rows } of parts) {
       for (let block = 0; block < blocks; block++) {

@@ -96,7 +96,7 @@ export function buildRows(ctx: RowsContext, part: number, { side }: { readonly s
       });
     });
     // Ratings of the pilot come first in each row; here they end.
-    if (ends !== 0 && which === 0) arena.u8.copyWithin(ends, cursors, cursors + rows * 4);
+    if (ends !== 0 && which === 0) arena.copy(ends, cursors, rows * 4);
   }
   state.rooms.give(room);
   const needs = needsOf(ctx, side, part);

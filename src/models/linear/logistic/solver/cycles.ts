@@ -129,7 +129,7 @@ function oneTurn(ctx: Push, count: number, { l1, l2 }: Pick<Cycles, 'l1' | 'l2'>
       direction,
       sum,
     );
-    arena.u8.copyWithin(list + kept * 4, at, at + left * 4);
+    arena.copy(list + kept * 4, at, left * 4);
     kept += left;
   }
   return { kept, off: arena.f64[sum / 8] ?? 0 };

@@ -156,7 +156,7 @@ function* enter(solver: Solver, intercept: number | readonly number[]): Phases<v
   const { from, path, lambda } = ctx.options;
   if (from !== undefined && path === 0) {
     const { bytes } = shapeOf(ctx);
-    if (lambda === undefined) ctx.arena.u8.copyWithin(v.before, v.w, v.w + bytes);
+    if (lambda === undefined) ctx.arena.copy(v.before, v.w, bytes);
     yield* takeWeights(solver);
     state.fall = warmFall;
     yield* evaluate(solver);

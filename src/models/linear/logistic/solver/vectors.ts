@@ -29,7 +29,7 @@ function placeOf(ctx: Scheduler): Place {
       }
     },
     show(x) {
-      arena.u8.copyWithin(vector, x, x + bytes);
+      arena.copy(vector, x, bytes);
       ctx.share('vector', 0, bytes);
     },
   };

@@ -125,7 +125,7 @@ function vectorsOfRows(ctx: Push, p: number, count = 1) {
   }
   openSeen(ctx, columns);
   const { seen, summed, all } = columns;
-  ctx.arena.u8.copyWithin(seen + all * width * 8, vector, vector + bytes);
+  ctx.arena.copy(seen + all * width * 8, vector, bytes);
   return { vector: seen, parts: summed, bytes: (all + 1) * width * 8 };
 }
 
@@ -144,7 +144,7 @@ function closeSums(ctx: Push, p: number, count = 1, isTurn = false): void {
   const intercepts = ctx.buffer('parts') + p * count * bytes;
   for (let i = 0; i < count; i++) {
     const from = summed + (i * (all + 1) + all) * bytes;
-    ctx.arena.u8.copyWithin(intercepts + i * bytes, from, from + bytes);
+    ctx.arena.copy(intercepts + i * bytes, from, bytes);
   }
   giveSums(ctx, columns, { sums: count, isTurn });
 }
@@ -452,7 +452,7 @@ function round(ctx: Push, p: number, { pass, round: turn, rounds, ...of }: Of<'r
     });
     return closeSums(ctx, p, 1, true);
   }
-  arena.u8.copyWithin(w, vector, vector + bytes);
+  arena.copy(w, vector, bytes);
   const groups = Math.ceil((last - first) / groupRows);
   const { a, c } = drawOrder(createPrng(seed, pass * partitions + p), groups);
   const end = Math.floor((groups * (turn + 1)) / rounds);

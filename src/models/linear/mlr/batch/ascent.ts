@@ -46,7 +46,7 @@ function writeOut(ctx: Scheduler, out: number, biasNow: Float64Array): number {
   const { features, rowBytes } = batchShape(ctx);
   const weights = ctx.table('weights').at;
   const bytes = features * rowBytes;
-  arena.u8.copyWithin(out, weights, weights + bytes);
+  arena.copy(out, weights, bytes);
   const meanDot = ctx.buffer('outBias');
   arena.wipe(meanDot, 2 * rowBytes);
   const centre = ctx.table('state').at + rowBytes;

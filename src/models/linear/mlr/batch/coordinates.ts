@@ -35,7 +35,7 @@ function factorize(ctx: Scheduler): boolean {
     if (kernels.cholesky(features, matrix) !== 0) return false;
     // Packed without the sums, as cholesky_solve_columns reads them.
     const packed = at + k * features * features * 8;
-    ctx.arena.u8.copyWithin(packed, matrix, matrix + features * features * 8);
+    ctx.arena.copy(packed, matrix, features * features * 8);
   }
   return matrices > 0;
 }

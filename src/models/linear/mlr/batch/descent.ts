@@ -107,12 +107,12 @@ function remember(ctx: Scheduler, vectors: Vectors, state: State): void {
   const { length, bytes, point, start, gradient, before, direction } = vectors;
   const slot = state.taken % vectors.pairs;
   const [change, turn] = [vectors.change(slot), vectors.turn(slot)];
-  arena.u8.copyWithin(change, point, point + bytes);
+  arena.copy(change, point, bytes);
   kernels.f64_axpy(length, -1, start, change);
-  arena.u8.copyWithin(turn, gradient, gradient + bytes);
+  arena.copy(turn, gradient, bytes);
   kernels.f64_axpy(length, -1, before, turn);
   const curvature = kernels.f64_dot(length, change, turn);
-  arena.u8.copyWithin(direction, turn, turn + bytes);
+  arena.copy(direction, turn, bytes);
   divideByCurvature(ctx, state, 1, direction);
   const scale = kernels.f64_dot(length, turn, direction);
   if (!(curvature > 0 && scale > 0) || !Number.isFinite(curvature / scale)) return;
@@ -155,11 +155,11 @@ function* search(ctx: Scheduler, vectors: Vectors, from: number): Phases<number 
   const { bytes, length, gradient, before, direction, start, point } = vectors;
   const slope = kernels.f64_dot(length, gradient, direction);
   if (!(slope < 0)) return undefined;
-  arena.u8.copyWithin(start, point, point + bytes);
-  arena.u8.copyWithin(before, gradient, gradient + bytes);
+  arena.copy(start, point, bytes);
+  arena.copy(before, gradient, bytes);
   let [low, high, t] = [0, Infinity, 1];
   for (let tries = 0; tries < line.evaluationsMax; tries++) {
-    arena.u8.copyWithin(point, start, start + bytes);
+    arena.copy(point, start, bytes);
     kernels.f64_axpy(length, t, direction, point);
     const value = yield* evaluate(ctx, vectors);
     const now = kernels.f64_dot(length, gradient, direction);
@@ -171,8 +171,8 @@ function* search(ctx: Scheduler, vectors: Vectors, from: number): Phases<number 
     t = high === Infinity ? 2 * t : (low + high) / 2;
   }
   // The last accepted point is certified and returned, not the last one that was tried.
-  arena.u8.copyWithin(point, start, start + bytes);
-  arena.u8.copyWithin(gradient, before, before + bytes);
+  arena.copy(point, start, bytes);
+  arena.copy(gradient, before, bytes);
   return undefined;
 }
 

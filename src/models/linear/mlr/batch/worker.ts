@@ -115,8 +115,8 @@ function dualRound(ctx: Push, p: number, plan: RoundPlan): void {
   const weights = ctx.table('weights');
   const shared = ctx.table('state');
   const copy = weights.incRange(0, features);
-  arena.u8.copyWithin(copy, weights.at, weights.at + features * rowBytes);
-  arena.u8.copyWithin(local, shared.at, shared.at + 3 * rowBytes);
+  arena.copy(copy, weights.at, features * rowBytes);
+  arena.copy(local, shared.at, 3 * rowBytes);
   const sums = sumsOf(ctx, p);
   // A pass adds up over its rounds.
   if (plan.from === 0) arena.f64.fill(0, sums / 8, sums / 8 + 2);
@@ -147,7 +147,7 @@ function dualRound(ctx: Push, p: number, plan: RoundPlan): void {
   kernels.mlr_dual_delta((features * rowBytes) / 4, plan.sigma, weights.at, copy);
   kernels.mlr_dual_delta((3 * rowBytes) / 4, plan.sigma, shared.at, local);
   const change = shared.incRange(0, 3);
-  arena.u8.copyWithin(change, local, local + 3 * rowBytes);
+  arena.copy(change, local, 3 * rowBytes);
 }
 
 const balanceBytes = ({ classes: K }: MlrShape) => (K + K * K) * 8;

@@ -114,7 +114,7 @@ export const likenessRows = defineProgram<RowsOptions, PartitionWork, Rooms>({
       kernels.rows_likeness(count, d, m, gamma, rows, norms, rowBytes, near);
       const to = ctx.buffer('features') + first * rowBytes;
       if (turned === 0) {
-        arena.u8.copyWithin(to, near, near + count * rowBytes);
+        arena.copy(to, near, count * rowBytes);
         return;
       }
       arena.wipe(to, count * rowBytes);

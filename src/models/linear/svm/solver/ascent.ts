@@ -16,7 +16,7 @@ function laneWeights(ctx: Push, { shape, unit, problem }: Unit): number {
   const shared = weightsOf(ctx, shape, problem);
   if (ctx.partitions === 1) return shared;
   const own = partOf(ctx, shape, unit);
-  ctx.arena.u8.copyWithin(own, shared, shared + shape.bytes);
+  ctx.arena.copy(own, shared, shape.bytes);
   return own;
 }
 

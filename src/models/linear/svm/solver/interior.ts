@@ -108,7 +108,7 @@ export function solve(ctx: Scheduler, { number }: Numbered): void {
   const { kernels, arena, options } = ctx;
   const { length, bytes, cells, K, together } = shapeOf(ctx);
   const [r, point] = [rightOf(ctx, number), ctx.buffer('point') + number * bytes];
-  arena.u8.copyWithin(point, r, r + bytes);
+  arena.copy(point, r, bytes);
   // Fixed intercepts: all of them, or, if the classes share a margin, the last one.
   const intercepts = point / 8 + length - cells;
   const free = together ? K - 1 : 1;
@@ -126,7 +126,7 @@ export function showWeights(ctx: Scheduler, { number }: Numbered): void {
   const shape = shapeOf(ctx);
   const { bytes } = shape;
   const [point, w] = [ctx.buffer('point') + number * bytes, weightsOf(ctx, shape, number)];
-  ctx.arena.u8.copyWithin(point, w, w + bytes);
+  ctx.arena.copy(point, w, bytes);
   ctx.share('point', number * bytes, bytes);
 }
 

@@ -35,25 +35,25 @@ function* ask(
 function* prepare(ctx: Scheduler, searches: readonly Search[]): Phases<void> {
   const { kernels, arena, options } = ctx;
   const { d, bytes } = shapeOf(ctx);
-  const { u8, f64 } = arena;
+  const { f64 } = arena;
   yield* ask(ctx, searches, 'diagonal');
   for (const { number, v } of searches) {
     const sums = rightOf(ctx, number);
-    u8.copyWithin(v.diagonal, sums, sums + bytes);
+    arena.copy(v.diagonal, sums, bytes);
     kernels.f64_shift(d, penaltyFactor(ctx), v.diagonal);
     const point = ctx.buffer('point') + number * bytes;
-    u8.fill(0, point, point + bytes);
+    arena.wipe(point, bytes);
     f64[point / 8 + d] = 1;
   }
   yield* ask(ctx, searches, 'product');
   for (const { number, v } of searches) {
     const sums = rightOf(ctx, number);
-    u8.copyWithin(v.means, sums, sums + bytes);
+    arena.copy(v.means, sums, bytes);
     // Without an intercept, or without a row that counts, columns count from 0.
     if (options.intercept && f64[v.means / 8 + d]! > 0) {
       kernels.logistic_centre(d, v.means, v.diagonal);
     } else {
-      u8.fill(0, v.means, v.means + bytes);
+      arena.wipe(v.means, bytes);
       f64[v.means / 8 + d] = 1;
     }
   }
@@ -89,33 +89,33 @@ export function* solveByProducts(ctx: Scheduler, problems: readonly Numbered[]):
   const { arena, options } = ctx;
   const shape = shapeOf(ctx);
   const { d, bytes } = shape;
-  const { u8, f64 } = arena;
+  const { f64 } = arena;
   const searches = problems.map(({ number }): Search => {
     const v = vectorsOf(ctx, shape, number);
     const right = rightOf(ctx, number);
-    for (const copy of [v.right, v.residual]) u8.copyWithin(copy, right, right + bytes);
+    for (const copy of [v.right, v.residual]) arena.copy(copy, right, bytes);
     if (!options.intercept) f64[v.residual / 8 + d] = 0;
-    u8.fill(0, v.found, v.found + bytes);
+    arena.wipe(v.found, bytes);
     return { number, v, rho: 0, least: 0 };
   });
   yield* prepare(ctx, searches);
   for (const search of searches) {
     search.rho = precondition(ctx, search);
     search.least = left ** 2 * search.rho;
-    u8.copyWithin(search.v.search, search.v.solved, search.v.solved + bytes);
+    arena.copy(search.v.search, search.v.solved, bytes);
   }
   let live = searches.filter(({ rho }) => rho > 0);
   for (let products = 0; live.length > 0 && products < productsMax; products++) {
     for (const { number, v } of live) {
-      u8.copyWithin(ctx.buffer('point') + number * bytes, v.search, v.search + bytes);
+      arena.copy(ctx.buffer('point') + number * bytes, v.search, bytes);
     }
     yield* ask(ctx, live, 'product');
     live = live.filter((search) => advance(ctx, search));
   }
   for (const { number, v } of searches) {
     const right = rightOf(ctx, number);
-    u8.copyWithin(right, v.right, v.right + bytes);
-    u8.copyWithin(ctx.buffer('point') + number * bytes, v.found, v.found + bytes);
+    arena.copy(right, v.right, bytes);
+    arena.copy(ctx.buffer('point') + number * bytes, v.found, bytes);
     ctx.share('point', number * bytes, bytes);
   }
 }
