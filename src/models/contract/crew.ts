@@ -1,5 +1,6 @@
 // Exchange of a tensor's rows between hosts, to save a model together or when every host needs the whole model.
 import type { Range } from '../../base/ranges.ts';
+import { alone } from '../../base/together.ts';
 import { bytesOf, sizeOf } from '../../data/tensors.ts';
 import type { Session, Tensor, TrainedModel } from './model.ts';
 import { withCrew } from './weights.ts';
@@ -25,7 +26,7 @@ function unpacked(message: Uint8Array): Rows {
   return { first, list, bytes: message.subarray(end) };
 }
 
-/** The bytes of some rows on host `to`, and none on the others. */
+/** The bytes of some rows on host `to`, and none on the others. They may be the tensor's own memory. */
 export async function collectRows(
   { arena, rank, talk }: Crew,
   tensor: Tensor,
@@ -33,8 +34,12 @@ export async function collectRows(
   to = 0,
 ): Promise<Uint8Array> {
   const here = rowsHere(arena, tensor, { first, last });
-  const all = isShared(tensor) ? await talk.gather(packed(here), to) : undefined;
+  const isSent = isShared(tensor) && talk !== alone;
+  const all = isSent ? await talk.gather(packed(here), to) : undefined;
   if (rank !== to) return new Uint8Array(0);
+  // Rows that are laid out lie in memory that the next range overwrites.
+  const isWhole = here.bytes.length === (last - first) * sizeOf(tensor).rowBytes;
+  if (!isSent && tensor.lay === undefined && isWhole) return here.bytes;
   return joined(all?.map(unpacked) ?? [here], tensor, { first, last });
 }
 
