@@ -4,17 +4,23 @@
 export function rows_gather(count: i32, rowBytes: i32, rows: usize, base: usize, out: usize): void {
   for (let i = 0; i < count; i++) {
     const row = load<i32>(rows + (<usize>i << 2));
-    memory.copy(out, base + <usize>row * <usize>rowBytes, rowBytes);
+    const from = base + <usize>row * <usize>rowBytes;
+    // memory.copy is a call out of the module, which short rows are not worth.
+    if (rowBytes > 512) memory.copy(out, from, rowBytes);
+    else for (let k: usize = 0; k < <usize>rowBytes; k += 16) v128.store(out + k, v128.load(from + k));
     out += rowBytes;
   }
 }
 
-/** Copies row i of `from` to base row rows[i], for i < count. */
-export function rows_scatter(count: i32, rowBytes: i32, rows: usize, from: usize, base: usize): void {
-  for (let i = 0; i < count; i++) {
-    const row = load<i32>(rows + (<usize>i << 2));
-    memory.copy(base + <usize>row * <usize>rowBytes, from, rowBytes);
-    from += rowBytes;
+/** Adds a times row i of x to row rows[i] of y, for i < count. A row has `width` f64: one, or an even number. */
+export function f64_add_listed(count: i32, width: i32, a: f64, rows: usize, x: usize, y: usize): void {
+  const rowBytes = <usize>width << 3, factor = f64x2.splat(a);
+  for (const end = rows + (<usize>count << 2); rows < end; rows += 4, x += rowBytes) {
+    const to = y + <usize>load<u32>(rows) * rowBytes;
+    if (width == 1) store<f64>(to, load<f64>(to) + a * load<f64>(x));
+    else for (let k: usize = 0; k < rowBytes; k += 16) {
+      v128.store(to + k, f64x2.add(v128.load(to + k), f64x2.mul(factor, v128.load(x + k))));
+    }
   }
 }
 

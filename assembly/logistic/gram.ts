@@ -186,7 +186,9 @@ export function gram_square(k: i32, parts: i32, bytes: usize, x: usize, stride: 
   }
 }
 
-/** Copies n f32 values as f64. */
+/** Copies n f32 values as f64. They may lie in the second half of `out`. */
 export function f32_widen(n: i32, x: usize, out: usize): void {
-  for (let i: usize = 0; i < <usize>n << 2; i += 4) store<f64>(out + (i << 1), <f64>load<f32>(x + i));
+  let i: usize = 0;
+  for (; i + 8 <= <usize>n << 2; i += 8) v128.store(out + (i << 1), f64x2.promote_low_f32x4(v128.load64_zero(x + i)));
+  if (n & 1) store<f64>(out + (i << 1), <f64>load<f32>(x + i));
 }

@@ -221,7 +221,11 @@ export function weights_narrow(
   rows: i32, count: i32, xStride: i32, x: usize, outStride: i32, out: usize,
 ): void {
   for (let i = 0; i < rows; i++) {
-    for (let k: usize = 0; k < <usize>count; k++) store<f32>(out + (k << 2), <f32>load<f64>(x + (k << 3)));
+    let k: usize = 0;
+    for (; k + 2 <= <usize>count; k += 2) {
+      v128.store64_lane(out + (k << 2), f32x4.demote_f64x2_zero(v128.load(x + (k << 3))), 0);
+    }
+    if (k < <usize>count) store<f32>(out + (k << 2), <f32>load<f64>(x + (k << 3)));
     x += xStride;
     out += outStride;
   }

@@ -27,7 +27,7 @@ export const kernelArguments = {
   f64_reaching: ['n', 'limit', 'x'],
   f64_slots: ['n', 'x', 'out'],
   rows_gather: ['count', 'rowBytes', 'rows', 'base', 'out'],
-  rows_scatter: ['count', 'rowBytes', 'rows', 'from', 'base'],
+  f64_add_listed: ['count', 'width', 'a', 'rows', 'x', 'y'],
   rows_oldest: ['count', 'rows', 'clocks', 'first', 'last'],
   f32_add_checked: ['n', 'x', 'y'],
   f32_rows_add: ['count', 'rowBytes', 'rows', 'values', 'base', 'first', 'last'],

@@ -55,9 +55,8 @@ export type Columns = {
   readonly vectors: number;
   readonly seen: number;
   readonly summed: number;
-  /** Room for values to send, and for the values of one link. */
+  /** Room for values to send. */
   readonly sent: number;
-  readonly work: number;
   readonly ids: number;
   readonly links: readonly Link[];
   readonly gifts: readonly Gift[];
@@ -67,17 +66,7 @@ export type Columns = {
 
 /** Name of the pieces with the vectors. */
 export const ownPieces = 'own';
-const names = [
-  ownPieces,
-  'numbers',
-  'seen',
-  'summed',
-  'given',
-  'sent',
-  'work',
-  'brought',
-  'chances',
-];
+const names = [ownPieces, 'numbers', 'seen', 'summed', 'given', 'sent', 'brought', 'chances'];
 export const spreadPieces = (partitions: number): Readonly<Record<string, number>> =>
   Object.fromEntries(names.map((name) => [name, partitions]));
 
@@ -107,18 +96,6 @@ function gather(
 ): void {
   if (width === 1) kernels.f64_gather(count, list, x, out);
   else kernels.rows_gather(count, width * 8, list, x, out);
-}
-
-/** Copies columns that lie one behind the other to their places in `out`. */
-function scatter(
-  { kernels }: Pick<Push, 'kernels'>,
-  width: number,
-  { count, list }: Pick<Link, 'count' | 'list'>,
-  x: number,
-  out: number,
-): void {
-  if (width === 1) kernels.f64_scatter(count, list, x, out);
-  else kernels.rows_scatter(count, width * 8, list, x, out);
 }
 
 type Sizes = { readonly vectors: number; readonly sums: number; readonly width: number };
@@ -151,7 +128,6 @@ export function openColumns(
     seen: make('seen', all + 1),
     summed: make('summed', sums * (all + 1)),
     sent: make('sent', given),
-    work: make('work', Math.max(0, ...common)),
     links: [],
     gifts: [],
     arrival: { isNarrow: false },
@@ -259,7 +235,7 @@ export function openSeen(ctx: Push, { width, seen, summed, gifts, arrival }: Col
  */
 function addSums(
   ctx: Push,
-  { partition, width, links, work }: Columns,
+  { partition, width, links }: Columns,
   { factor, x, part, turn }: { factor: number; x: number; part: number; turn?: Turn },
 ): void {
   const { kernels, arena } = ctx;
@@ -270,13 +246,9 @@ function addSums(
     const [from, cells] = [sums + part * every, link.count * width];
     if (isNarrow && out !== undefined) kernels.f32_widen(cells, from + cells * 4, from);
     if (of === partition && turn === undefined) {
-      arena.u8.copyWithin(x, from, from + cells * 8);
+      arena.copy(x, from, cells * 8);
     } else if (of === partition) kernels.f64_axpy(cells, factor, from, x);
-    else {
-      gather(ctx, width, link, x, work);
-      kernels.f64_axpy(cells, factor, from, work);
-      scatter(ctx, width, link, work, x);
-    }
+    else kernels.f64_add_listed(link.count, width, factor, link.list, from, x);
   }
 }
 
@@ -290,7 +262,7 @@ function showOwn(ctx: Push, columns: Columns, x: number, turn?: Turn): void {
     if (!isInTurn(turn, of)) continue;
     const cells = link.count * width;
     if (of === partition) {
-      ctx.arena.u8.copyWithin(seen, x, x + cells * 8);
+      ctx.arena.copy(seen, x, cells * 8);
       continue;
     }
     gather(ctx, width, link, x, out ?? seen);
