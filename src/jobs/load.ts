@@ -158,7 +158,7 @@ async function readCut(host: JobHost, model: LooseModel, asked: Parameters<typeo
   const mark = host.arena.mark();
   const read = await readFor(host, model, asked);
   if (world.size === 1 || job.partitions !== undefined) return { job, read };
-  const partitions = model.cutBy?.(read.data as never, job.options);
+  const partitions = model.cutBy?.(read.data as never, job.options, world.size);
   if (partitions === undefined) return { job, read };
   const files = { given: job.input.opening?.given, remote: hooks.remote, folders: true };
   if (!(await canReadAgain([...job.data, ...job.test], files, world))) return { job, read };

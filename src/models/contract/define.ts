@@ -91,7 +91,7 @@ type Parts<Kind extends Dataset['kind'], O extends OptionTable, Data extends Dat
   train(session: Session, request: TrainRequest<Data, ValuesOf<O>>): Promise<Learnt>;
   /** Evaluation of test data after training, if not by `evaluate`; false: `train` evaluates the test data itself. */
   readonly test?: Model<Data>['evaluate'] | false;
-  cutBy?(data: Data, options: ValuesOf<O>): number | undefined;
+  cutBy?(data: Data, options: ValuesOf<O>, hosts: number): number | undefined;
   mustNotSpill?(options: ValuesOf<O>): string | undefined;
   needs?(sketched: Sketched<Data>, options: ValuesOf<O>): number;
   writes?(data: Data, options: ValuesOf<O>): number;
@@ -217,7 +217,7 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
       }) as typeof train | undefined;
       // Several hosts are bound to the partitions by which they have read their rows.
       const cut = session.world.size === 1 ? cutBy : undefined;
-      const { partitions = cut?.(request.data, options) } = request;
+      const { partitions = cut?.(request.data, options, 1) } = request;
       const learnt = await (own ?? learn)(session, { ...request, partitions, options });
       const { run, facts: learntFacts, tensors: places, judge, ...found } = learnt;
       const data: Dataset = request.data;
@@ -241,7 +241,7 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
     },
     ...memoryRulesOf(table, { mustNotSpill, needs, writes, perColumn }),
     ...anew,
-    ...(cutBy && { cutBy: (data, given) => cutBy(data, valuesOf(table, given)) }),
+    ...(cutBy && { cutBy: (data, given, hosts) => cutBy(data, valuesOf(table, given), hosts) }),
     ...(unused && { unused: (given, data) => typed(unused(valuesOf(table, given), data)) }),
     ...(takesPairs && { takesPairs: (given) => takesPairs(valuesOf(table, given)) }),
   };

@@ -235,8 +235,8 @@ export type Model<Data extends Dataset> = {
   readonly ids?: boolean;
   /** Fewest partitions of the data, unless the user names their number: see partitionsFor. */
   readonly partitions?: number;
-  /** Partitions that suit this data on any number of hosts, unless the user names their number. Undefined: the usual ones. */
-  cutBy?(data: Data, options: ModelOptions): number | undefined;
+  /** Partitions that suit this data on so many hosts, unless the user names their number. Undefined: the usual ones. */
+  cutBy?(data: Data, options: ModelOptions, hosts: number): number | undefined;
   /** Words of texts may count by their rarity: a trial decides (src/jobs/word-weights.ts). */
   readonly weighsWords?: boolean;
   /** For models that train on documents or rows in a file (`spill` of the data): why they cannot with these options. */

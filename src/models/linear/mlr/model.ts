@@ -24,7 +24,7 @@ import { correlatedMax, results, type MlrBatchOptions } from './batch/layout.ts'
 import { mlrBatch } from './batch/program.ts';
 import { lossesNeed, solveLosses } from '../logistic/solve.ts';
 import { canSpread, fewLanes } from '../logistic/solver/layout.ts';
-import { haveSharedVectors } from '../shared/several-hosts.ts';
+import { haveSharedVectors, pairFor } from '../shared/several-hosts.ts';
 import { bufferBytes } from '../../contract/needs.ts';
 import { momentBytes } from '../../moments.ts';
 import { rowsHere } from '../../rows.ts';
@@ -286,8 +286,10 @@ export const mlr = defineModel({
     solver === 'batch' && method === 'ascent'
       ? '--method ascent begins with duals, which a model does not have: use --method descent'
       : undefined,
-  cutBy: (data, { solver, method }) =>
-    haveOdds(data) && solver === 'batch' && method === 'auto' ? fewLanes(data) : undefined,
+  cutBy(data, { solver, method }, hosts) {
+    if (solver !== 'batch' || method !== 'auto') return undefined;
+    return haveOdds(data) ? fewLanes(data) : pairFor(data, hosts);
+  },
   mustNotSpill({ solver, method, weights }) {
     if (weights !== undefined) return weightsInMemory;
     return solver === 'batch' && method === 'ascent' ? '--method ascent keeps rows' : undefined;

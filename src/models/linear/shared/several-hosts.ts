@@ -3,7 +3,7 @@
 import { together } from '../../../base/together.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import type { Session } from '../../contract/model.ts';
-import { canSpread } from '../logistic/solver/layout.ts';
+import { canSpread, fewLanes } from '../logistic/solver/layout.ts';
 import { ownPieces } from './spread.ts';
 
 /** Number of hosts that train, or that wrote the state from which the job goes on. */
@@ -33,6 +33,20 @@ const rowsMax = 3072;
  */
 export const areShared = (hosts: number, { rows, columns, nonzeros }: Samples): boolean =>
   hosts > 1 && nonzeros < entriesMax * columns && (columns >= columnsMin || rows <= rowsMax);
+
+/** Weights that two hosts hold with ease. */
+const weightsMax = 1 << 23;
+
+/**
+ * Two partitions where several hosts would share the vectors of a small model with little data. Each further partition
+ * has most of the columns once more, and 16 take two to four times as long.
+ */
+export function pairFor(data: Samples, hosts: number): number | undefined {
+  const weights = Math.min(data.columns, data.nonzeros) * Math.max(1, data.classes.length);
+  return hosts > 1 && canSpread(data) && fewLanes(data) === 2 && weights < weightsMax
+    ? 2
+    : undefined;
+}
 
 /** Largest mean of ‖x‖²/nλ. */
 const longestMean = 100;
