@@ -151,7 +151,7 @@ export function mergePairs(
   return { seen, merged: { blocks, ...values, repeated, returned: all - repeated - count } };
 }
 
-/** Users with at most `most` ratings together, or one. `starts`: number of each one's first rating. */
+/** Cuts the users into ranges of at most `most` ratings, or of one user. `starts`: number of each user's first rating. */
 function rangesOf(starts: Uint32Array, most: number): (Range & { readonly base: number })[] {
   const users = starts.length - 1;
   const ranges = [];

@@ -127,7 +127,7 @@ function spreadText({ folds = 1, metric = '', scores = [] }: Unseen): string {
   return `Tested ${folds} times, each on another part of the rows: ${metricName(metric)} ${range.join(' to ')}.\n`;
 }
 
-/** With --cost a model is to be cheap, not right. */
+/** The line that says what the mistakes cost: with --cost that counts, not the share of right answers. */
 function costLine({ report }: Unseen, { wish }: TrainJob): string {
   const text = wish?.costs && report?.kind === 'classes' && costText(report, wish.costs);
   return text ? `${text}\n` : '';

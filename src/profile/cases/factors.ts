@@ -39,7 +39,7 @@ function block(lab: Lab, ratings: number) {
 /** The bits of an f32 as an i32. */
 const wordOf = (value: number) => new Int32Array(Float32Array.of(value).buffer)[0]!;
 
-/** Rows of two blocks of 16 lanes, to be solved from `each` ratings, as als does: assembly/models/mf-rows.ts. */
+/** Arguments for solving rows of 32 factors from their ratings, as als does (assembly/models/mf-rows.ts). */
 function rows(lab: Lab, ratings: number) {
   const [n, items] = [ratings / each, ratings / perItem].map((size) =>
     Math.max(each, Math.floor(size)),

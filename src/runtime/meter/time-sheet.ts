@@ -21,7 +21,7 @@ export type Moment = { readonly nowMs: number; readonly kernelMs: number };
 
 const seenMs = 0.5;
 
-/** Name of a wait before anyone has checked whom it is for. */
+/** Name of a wait whose cause is not known yet. */
 export const unnamed = '';
 
 /** Causes that garbage collection may have interrupted. Loading is not one of them: its intervals are recorded. */
