@@ -6,6 +6,7 @@ import type { Arena } from '../../memory/arena.ts';
 import { defineProgram, type PartitionWork, type PushContext } from '../../program/program.ts';
 import { chunkRows, type Scaling } from '../points.ts';
 import { storageCode, unpackBytes } from '../rows.ts';
+import { call } from '../call.ts';
 
 /** Places of the arrays that store the lists. */
 export type Lists = Readonly<Record<'starts' | 'columns' | 'values', number>>;
@@ -73,8 +74,15 @@ function listEntries(
   { starts, columns, values }: Lists,
 ): void {
   const { columns: d, scale, storage } = ctx.data as Samples;
-  const own = [storageCode[storage], count, directory, d, scale, ctx.options.scales] as const;
-  ctx.kernels.near_entries(...own, starts, columns, values, ctx.state.work);
+  const own = { storage: storageCode[storage], count, directory, d, scale };
+  call(ctx, 'near_entries', {
+    ...own,
+    starts,
+    columns,
+    values,
+    scales: ctx.options.scales,
+    work: ctx.state.work,
+  });
 }
 
 /** Memory of a thread for the rows whose neighbours it searches. */

@@ -115,24 +115,24 @@ function partitionChunk(
   index: number,
   { side, isLast }: { readonly side: Side; readonly isLast: boolean },
 ): void {
-  const { kernels, state } = ctx;
+  const { state } = ctx;
   const other = otherSide(side);
   const { grid } = state.shape;
   const block = ratingsOf(ctx).blocks[index]!;
   const chunk = state.ratings.read(block);
   const ends = ctx.buffer('chunkEnds') + index * grid * 4;
-  kernels.mf_partition(
-    chunk.count,
-    grid,
-    chunk[side],
-    chunk[other],
-    chunk.value,
-    ctx.buffer(`${side}Rank`),
-    ctx.buffer(`${other}Rank`),
-    ctx.buffer(`${side}Part`),
+  call(ctx, 'mf_partition', {
+    count: chunk.count,
+    G: grid,
+    user: chunk[side],
+    item: chunk[other],
+    value: chunk.value,
+    userRank: ctx.buffer(`${side}Rank`),
+    itemRank: ctx.buffer(`${other}Rank`),
+    userPart: ctx.buffer(`${side}Part`),
     ends,
-    state.work,
-  );
+    work: state.work,
+  });
   state.ratings.write(block, chunk, isLast ? ownRatings(ctx, ends) : undefined);
 }
 

@@ -31,6 +31,7 @@ import {
   type Factors,
 } from './packed.ts';
 import { predictRatings, type Scorer } from './predict.ts';
+import { call } from '../../call.ts';
 
 type MfRecommendOptions = {
   /** Packed rows whose products rank the items, and those whose products predict ratings. */
@@ -169,18 +170,18 @@ function scoreItems(
   const [means, scores] = [arena.allocate(rank * 8), arena.allocate(items * 16)];
   const average = averagedRows(session, trained, tensors.user);
   const itemRows = tensorAt(trained, tensors.item);
-  kernels.mf_liked(
-    average.count,
+  call(session.host, 'mf_liked', {
+    users: average.count,
     items,
     rank,
     prior,
     counts,
-    average.at,
+    userRows: average.at,
     itemRows,
-    bias ? tensorAt(trained, 'itemBias') : 0,
-    means,
+    itemBias: bias ? tensorAt(trained, 'itemBias') : 0,
+    mean: means,
     scores,
-  );
+  });
   return scores;
 }
 

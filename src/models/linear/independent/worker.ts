@@ -17,6 +17,7 @@ import {
   slotOf,
   type PhasesOptions,
 } from './layout.ts';
+import { call } from '../../call.ts';
 
 /** One partition: its columns, and vectors over its rows. */
 type Part = {
@@ -181,7 +182,7 @@ function takeIn(ctx: PhasesContext, { columns, z }: Part, { from, to }: Taken): 
 
 function slopes(ctx: PhasesContext, { columns, y, z, g }: Part, { t, s0, s1 }: At, sums: number) {
   const [c0, c1] = classWeights(ctx);
-  ctx.kernels.phase_logistic_slopes(columns.rows, t, c0, c1, s0, s1, y, z, g, sums);
+  call(ctx, 'phase_logistic_slopes', { n: columns.rows, t, c0, c1, s0, s1, y, z, g, sums });
 }
 
 function phase(ctx: PhasesContext, p: number, work: PhaseStep & { readonly kind: 'phase' }): void {

@@ -12,6 +12,7 @@
 // The slots' memory belongs to the caller: g and u are read and written, `work` is blockBytes.
 import type { Context } from '../../../program/program.ts';
 import { align } from '../../../memory/address.ts';
+import { call } from '../../call.ts';
 
 type Tools = Pick<Context<unknown>, 'kernels' | 'poll'>;
 
@@ -118,10 +119,11 @@ function solveActive(ctx: Tools, active: Active, tolerance: number): number {
       if (kernels.block_sweep(count, stride, G, l1, l2, g, u, units) <= tolerance) break;
     }
     if (kernels.block_violation(count, g, u, l1, units) <= tolerance) break;
-    const matrix = [G, l1, l2, g, u, direction, vectors] as const;
-    updates += count * kernels.block_newton(count, stride, limit, 1e-3, ...matrix);
+    const matrix = { G, l1, l2, g, u, d: direction, work: vectors };
+    updates +=
+      count * call(ctx, 'block_newton', { ...matrix, count, stride, steps: limit, share: 1e-3 });
     // If many signs change, the support is not known yet: then few steps are enough.
-    const moved = kernels.block_line(count, stride, ...matrix);
+    const moved = call(ctx, 'block_line', { ...matrix, count, stride });
     limit = moved === 1 ? Math.min(2 * limit, steps.most) : steps.first;
     if (kernels.block_violation(count, g, u, l1, units) <= tolerance) break;
   }

@@ -129,20 +129,20 @@ const spread = 0.1;
 
 /** Sets the first rows of a part of both sides: small and random, with products near the mean. */
 export function firstRows(ctx: RowsContext, part: number): void {
-  const { kernels, state, options, seed } = ctx;
+  const { state, options, seed } = ctx;
   const { rank, bias } = options;
   const { lanes, rowBytes, skip } = state.shape;
   const isCount = options.confidence > 0;
   const mean = bias || isCount ? 0 : ratingsOf(ctx).mean;
   const level = Math.sqrt(Math.abs(mean) / rank);
   const unit = isCount ? 1 : Math.sqrt(resultOf(ctx, 'scale') || 1);
-  const positive = options.nonNegative ? 1 : 0;
+  const first = { lanes, skip, rank, seed, level, nonNegative: options.nonNegative ? 1 : 0 };
   for (const side of sides) {
     const { count, ids } = idsOf(ctx, side, part);
     const rows = makePiece(ctx, `${side}s`, { side, part, each: rowBytes });
     const one = bias ? (side === 'user' ? 1 : 0) : -1;
     const own = side === 'item' ? spread * unit : 0;
-    kernels.mf_first_rows(count, lanes, skip, rank, one, positive, seed, level, own, ids, rows);
+    call(ctx, 'mf_first_rows', { ...first, n: count, one, spread: own, ids, rows });
     beginPart(ctx, side, part, { rows, scale: 1 });
   }
 }

@@ -25,6 +25,7 @@ import {
 } from './layout.ts';
 import { penalties, type Solver } from './state.ts';
 import { summed } from './vectors.ts';
+import { call } from '../../../call.ts';
 
 type Push = PushContext<LogisticOptions, unknown>;
 
@@ -103,7 +104,7 @@ export function turnCycles(ctx: Push, { l1, l2, share, whole, turn }: Cycles): n
  * front of each piece; here they are joined at the front of the list.
  */
 function oneTurn(ctx: Push, count: number, { l1, l2 }: Pick<Cycles, 'l1' | 'l2'>) {
-  const { arena, kernels, partitions } = ctx;
+  const { arena, partitions } = ctx;
   const { w, g, diagonal, direction } = vectorsOf(ctx);
   const { nonzeros } = ctx.data as Samples;
   const list = ctx.buffer('list');
@@ -112,23 +113,16 @@ function oneTurn(ctx: Push, count: number, { l1, l2 }: Pick<Cycles, 'l1' | 'l2'>
   arena.f64[sum / 8] = 0;
   const pieces = Math.max(1, Math.ceil(nonzeros / chunkEntries));
   const step = Math.max(1, Math.ceil(count / pieces));
+  const all = { partitions, places, l1, l2, w, g, diagonal, step: direction, sum };
   let kept = 0;
   for (let from = 0; from < count; from += step) {
     ctx.poll();
     const at = list + from * 4;
-    const left = kernels.logistic_cycle(
-      Math.min(step, count - from),
-      at,
-      partitions,
-      places,
-      l1,
-      l2,
-      w,
-      g,
-      diagonal,
-      direction,
-      sum,
-    );
+    const left = call(ctx, 'logistic_cycle', {
+      ...all,
+      count: Math.min(step, count - from),
+      list: at,
+    });
     arena.copy(list + kept * 4, at, left * 4);
     kept += left;
   }

@@ -10,6 +10,7 @@ import { storageCode } from '../../../rows.ts';
 import { moveOn } from './intercepts.ts';
 import { blockRows, cell, insideMax, lineBytes, partOf, startsOf, weightsOf } from './layout.ts';
 import type { Of, Push, Unit } from './worker.ts';
+import { call } from '../../../call.ts';
 
 /** The lane's own weights: those of the problem if it has one lane, else a copy. */
 function laneWeights(ctx: Push, { shape, unit, problem }: Unit): number {
@@ -145,35 +146,29 @@ type Listed = Readonly<Record<'w' | 'list' | 'directory' | 'size', number>>;
 
 /** A list of rows that lie in memory, in groups: they are visited in an order of this pass. */
 function openGroups(ctx: Push, own: Unit, of: Of<'ascend'>, { w, list, directory, size }: Listed) {
-  const { kernels, arena, options, state } = ctx;
+  const { arena, options, state } = ctx;
   const { line, shape, problem } = own;
   const { data, d, K, cells, together } = shape;
   const group = groupOf(size);
   const groups = Math.ceil(size / group);
   const { a, c } = drawOrder(createPrng(arena.f64[line / 8 + cell.turn]!), groups);
   const isMixed = d <= insideMax.columns || arena.f64[line / 8 + cell.passes]! > orderly;
-  const order = [groups, group, a, c, isMixed ? 1 : 0] as const;
-  const rows = [storageCode[data.storage], directory, d, data.scale] as const;
-  const scales = [of.inverse, of.boost, of.lanes] as const;
-  const costs = own.at('costs', 8);
-  const places = [
-    list,
-    own.at('duals', cells * 8),
-    own.at('norms', 8),
-    w,
-    line,
-    state.work,
-  ] as const;
-  const loss = [shape.wantedIn(problem), options.squared ? 1 : 0, options.epsilon, costs] as const;
+  const duals = own.at('duals', cells * 8);
+  const order = { groups, group, hop: a, start: c, mixed: isMixed ? 1 : 0 };
+  const rows = { storage: storageCode[data.storage], directory, d, scale: data.scale, list };
+  const places = { costs: own.at('costs', 8), norms: own.at('norms', 8), w, line };
+  const loss = { wanted: shape.wantedIn(problem), squared: options.squared ? 1 : 0 };
+  const { inverse, boost, lanes } = of;
+  const terms = { inverse, boost, lanes, epsilon: options.epsilon, K, rowBytes: cells * 8 };
+  const given = { first: 0, last: 0, ...order, ...rows, ...places, ...loss, ...terms };
+  const all = { ...given, alpha: duals, beta: duals, work: state.work };
   const chunk = Math.ceil(state.rows.grain / group);
   const visit = ({ first, last }: Range): void => {
     arena.f64[line / 8 + cell.size] = size;
     for (let step = first; step < last; step += chunk) {
       ctx.poll();
-      const steps = [step, Math.min(step + chunk, last), ...order] as const;
-      if (together)
-        kernels.classes_ascent(...steps, ...rows, K, cells * 8, costs, ...scales, ...places);
-      else kernels.margin_ascent(...steps, ...rows, ...loss, ...scales, ...places);
+      [all.first, all.last] = [step, Math.min(step + chunk, last)];
+      call(ctx, together ? 'classes_ascent' : 'margin_ascent', all);
     }
   };
   return { groups, visit };
