@@ -351,7 +351,8 @@ const MONTH_PART: i32 = 2;
  */
 export function localDays(days: f64, p: usize, end: usize): f64 {
   // Most dates are too short for a time, or end in 12:30:05.
-  if (end - p <= 10 || ((digitBits(end - 8) & 0xff) == 0xdb && load<u8>(end - 6) == 58)) return days;
+  if (end - p <= 10) return days;
+  if ((digitBits(end - 8) & 0xff) == 0xdb && load<u8>(end - 6) == 58 && load<u8>(end - 3) == 58) return days;
   while (p < end && load<u8>(p) != 58) p++;
   if (p == end) return days;
   while (p < end && load<u8>(p) != 43 && load<u8>(p) != 45) p++;

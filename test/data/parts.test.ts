@@ -69,12 +69,14 @@ test('a date has a weekday, a month and an hour, and there are days between two'
 });
 
 test('hours are those of the clock that wrote the time, whatever its zone', async () => {
-  const table = await read((i) => ({
-    sent: `${moment(i).toISOString().slice(0, 16)}+05:30`,
-    size: `${i % 5}.5`,
-  }));
-  const name = Object.keys(table.rowAt(1)).find((own) => own.startsWith('hour of sent'));
-  assert.is(name, `hour of sent=${moment(1).getUTCHours()}`);
+  for (const zone of ['+05:30', ':00+05', ':00-03:00']) {
+    const table = await read((i) => ({
+      sent: `${moment(i).toISOString().slice(0, 16)}${zone}`,
+      size: `${i % 5}.5`,
+    }));
+    const name = Object.keys(table.rowAt(1)).find((own) => own.startsWith('hour of sent'));
+    assert.is(name, `hour of sent=${moment(1).getUTCHours()}`, zone);
+  }
 });
 
 test('a few days have no months, and dates of a few rows nothing but days', async () => {
