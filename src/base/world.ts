@@ -18,7 +18,7 @@ export type World = {
   readonly size: number;
   /** Worker threads of every host, by rank. */
   readonly threads: readonly number[];
-  /** Number of partitions of a resumed job whose state comes from another number of workers. */
+  /** Number of partitions, if a resumed state or the model's `cutBy` has set it. */
   readonly partitions?: number;
   /**
    * Gathers bytes of all hosts, by rank: every host calls it with the same name. @throws ERR_PEER_LOST when a host

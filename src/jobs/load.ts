@@ -152,35 +152,42 @@ async function begin(host: JobHost, { job: typed, hooks, given, folders }: Asked
   return { job, begun, world, model, from };
 }
 
-/** Reads the data. Several hosts read it again if the model wants it in other partitions, as it then has on one host. */
-async function readCut(host: JobHost, model: LooseModel, asked: Parameters<typeof readFor>[2]) {
-  const { job, hooks, world } = asked;
-  const mark = host.arena.mark();
-  const read = await readFor(host, model, asked);
-  if (world.size === 1 || job.partitions !== undefined) return { job, read };
-  const partitions = model.cutBy?.(read.data as never, job.options, world.size);
-  if (partitions === undefined) return { job, read };
-  const files = { given: job.input.opening?.given, remote: hooks.remote, folders: true };
-  if (!(await canReadAgain([...job.data, ...job.test], files, world))) return { job, read };
-  host.arena.release(mark);
-  const again = {
-    job: { ...job, partitions },
-    hooks: { ...hooks, onEvent: () => undefined },
-    world,
-  };
-  return { job: again.job, read: await readFor(host, model, again) };
+type Opened = Awaited<ReturnType<typeof begin>>;
+
+/** Partitions by which several hosts should share out this data, if these differ from the ones that they have used. */
+function otherCut({ job, begun, world, model }: Opened, data: Dataset): number | undefined {
+  if (world.size === 1 || job.partitions !== undefined) return undefined;
+  const cut = model.cutBy?.(data as never, job.options, world.size);
+  // A training that goes on keeps the partitions of its state.
+  const { partitions: kept = cut } = begun?.states[0]?.kept ?? {};
+  return cut === kept && cut !== world.partitions ? cut : undefined;
 }
 
-/** Reads the data. The job that is returned also says how its words count, and whether its columns are scaled. */
-async function readData(
+/** Reads the data, and reads it again if the model wants other partitions: the returned hosts have their number. */
+async function readCut(host: JobHost, opened: Opened, hooks: JobHooks) {
+  const { job, begun, model } = opened;
+  const mark = host.arena.mark();
+  const read = await readFor(host, model, { ...opened, hooks });
+  const partitions = otherCut(opened, read.data);
+  const files = { given: job.input.opening?.given, remote: hooks.remote, folders: true };
+  const paths = [...job.data, ...job.test];
+  if (partitions === undefined || !(await canReadAgain(paths, files, opened.world))) {
+    return { opened, read };
+  }
+  host.arena.release(mark);
+  const world = { ...opened.world, partitions };
+  const quiet = { ...hooks, onEvent: () => undefined };
+  const again = await readFor(host, model, { job, hooks: quiet, world });
+  return { opened: { ...opened, world, begun: begun && { ...begun, world } }, read: again };
+}
+
+/** Warns of what the data shows. The job that is returned also says how its words count, and whether its columns are scaled. */
+async function settle(
   host: JobHost,
-  { job: given, begun, world, model, from }: Awaited<ReturnType<typeof begin>>,
-  hooks: JobHooks,
+  { job, begun, world, model, from }: Opened,
+  { hooks, read }: { readonly hooks: JobHooks; readonly read: Read },
 ): Promise<{ readonly job: TrainJob; readonly read: Read }> {
   const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
-  const idle = idleTimeText(given, world, from);
-  if (idle) warn(idle);
-  const { job, read } = await readCut(host, model, { job: given, hooks, world });
   // TypeScript cannot know that the data has the kind that the model reads.
   const asked = { ...job, typed: job.typed ?? [], data: read.data as Samples };
   unusedLines(model, asked).forEach(warn);
@@ -207,10 +214,13 @@ async function readData(
 /** Finds the model and reads the data, on all hosts. */
 export async function load(host: JobHost, asked: Asked): Promise<Loaded> {
   const { hooks: allHooks, startMs } = asked;
-  const opened = await begin(host, asked);
+  const first = await begin(host, asked);
+  const hooks = hooksOf(first.world, allHooks);
+  const idle = idleTimeText(first.job, first.world, first.from);
+  if (idle) hooks.onEvent({ kind: 'warning', text: idle });
+  const { opened, read: raw } = await readCut(host, first, hooks);
   const { begun, world, model, from } = opened;
-  const hooks = hooksOf(world, allHooks);
-  const { job, read } = await readData(host, opened, hooks);
+  const { job, read } = await settle(host, opened, { hooks, read: raw });
   const loadedMs = performance.now();
   const loaded = { job, begun, allHooks, hooks, host, world, ...read, from, startMs, loadedMs };
   const request = requestOf({ job, world }, { ...read, from });

@@ -18,16 +18,16 @@ const { broad, broadClasses, classes, ratings, texts } = smallData('large-states
 const lines: readonly (readonly [line: string, isSame: boolean])[] = [
   [`mf ${ratings} --rank 5 --passes 6`, true],
   [`lda ${texts} --topics 8 --passes 5 --optimize-interval 2`, true],
+  [`logistic ${broad} --lambda 1e-4`, true],
   [`mf ${ratings} --solver als --implicit --rank 5 --passes 5 --tolerance 0`, true],
   [`mlr ${broadClasses} --lambda 2e-3`, true],
-  [`logistic ${broad} --lambda 1e-4`, true],
   [`dnn ${classes} --layers 8 --passes 6 --batch-size 16`, false],
 ];
 
 const inFolder = (body: (folder: string) => Promise<void>) =>
   withLargeStates(() => withFolder(body));
 
-for (const [asked, isSame] of some(lines, 2)) {
+for (const [asked, isSame] of some(lines, 3)) {
   const [model, , ...rest] = asked.split(' ');
   const line = `${asked} --consistency bsp`;
   test(`large states: ${[basename(model!), ...rest].join(' ')}`, () =>

@@ -55,6 +55,8 @@ export type Train<Values> = (
   request: TrainRequest<Samples, Values>,
 ) => Promise<Learnt>;
 
+type CutBy<Data, Options> = (data: Data, options: Options, hosts: number) => number | undefined;
+
 type KeepsAll<Options> = {
   /** True if the model keeps more than a row of weights for a column. */
   keepsAll?(options: Options): boolean;
@@ -91,7 +93,7 @@ type Parts<Kind extends Dataset['kind'], O extends OptionTable, Data extends Dat
   train(session: Session, request: TrainRequest<Data, ValuesOf<O>>): Promise<Learnt>;
   /** Evaluation of test data after training, if not by `evaluate`; false: `train` evaluates the test data itself. */
   readonly test?: Model<Data>['evaluate'] | false;
-  cutBy?(data: Data, options: ValuesOf<O>, hosts: number): number | undefined;
+  readonly cutBy?: CutBy<Data, ValuesOf<O>>;
   mustNotSpill?(options: ValuesOf<O>): string | undefined;
   needs?(sketched: Sketched<Data>, options: ValuesOf<O>): number;
   writes?(data: Data, options: ValuesOf<O>): number;
@@ -135,27 +137,51 @@ const hasTargets = (data: Dataset) => data.kind === 'samples' && data.targets !=
 
 const isList = (tensors: Learnt['tensors']): tensors is readonly Tensor[] => Array.isArray(tensors);
 
-/** The functions that decide whether data lies in memory or in a file, for options as the command line has them. */
+/** The functions that decide where data lies, in memory or in a file and in which partitions, for options as the command line has them. */
 function memoryRulesOf<Data extends Dataset, O extends OptionTable>(
   table: O,
   {
     mustNotSpill,
     needs: given,
     writes,
+    cutBy,
     perColumn,
   }: {
     readonly mustNotSpill: ((options: ValuesOf<O>) => string | undefined) | undefined;
     readonly needs: ((sketched: Sketched<Data>, options: ValuesOf<O>) => number) | undefined;
     readonly writes: ((data: Data, options: ValuesOf<O>) => number) | undefined;
+    readonly cutBy: CutBy<Data, ValuesOf<O>> | undefined;
     readonly perColumn: unknown;
   },
-): Pick<Model<Data>, 'mustNotSpill' | 'needs' | 'writes'> {
+): Pick<Model<Data>, 'mustNotSpill' | 'needs' | 'writes' | 'cutBy'> {
   const needs = given && perColumn ? (needingOccurring(given as never) as typeof given) : given;
   return {
     ...(mustNotSpill && { mustNotSpill: (given) => mustNotSpill(valuesOf(table, given)) }),
     ...(needs && { needs: (sketched, given) => needs(sketched, valuesOf(table, given)) }),
+    ...(cutBy && { cutBy: (data, given, hosts) => cutBy(data, valuesOf(table, given), hosts) }),
     ...(writes && { writes: (data, given) => writes(data, valuesOf(table, given)) }),
   };
+}
+
+/** @throws ERR_CONFIG if the training cannot begin with the model that the request names */
+function checkFirst(
+  { host }: Session,
+  model: Parameters<typeof checkBeginning>[0],
+  { from, options, data }: TrainRequest<Dataset>,
+): void {
+  if (from === undefined) return;
+  checkBeginning(model, options, from);
+  checkSameData(host.arena, from, data);
+}
+
+/** The request with the partitions that suit its data. Several hosts are bound to those by which they have read their rows. */
+function withCut<Data extends Dataset, Options>(
+  { world }: Session,
+  request: TrainRequest<Data, Options>,
+  cutBy: CutBy<Data, Options> | undefined,
+): TrainRequest<Data, Options> {
+  if (world.size > 1 || request.partitions !== undefined) return request;
+  return { ...request, partitions: cutBy?.(request.data, request.options, 1) };
 }
 
 /** Wraps `train` of a model that has weights for each column. */
@@ -204,21 +230,15 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
     input: input as DataOf<Kind>['kind'],
     async train(session, request) {
       const options = valuesOf(table, request.options);
-      const { from } = request;
-      if (from !== undefined) {
-        checkBeginning({ name: model.name, ...anew }, request.options, from);
-        checkSameData(session.host.arena, from, request.data);
-      }
+      checkFirst(session, { name: model.name, ...anew }, request);
       const each = hasTargets(request.data) ? await import('./learn-each.ts') : undefined;
       // TypeScript cannot relate a kind to its data: only samples have targets.
       const own = (together ? undefined : each)?.learnEach(learn as never, {
         model: model.name,
         state,
       }) as typeof train | undefined;
-      // Several hosts are bound to the partitions by which they have read their rows.
-      const cut = session.world.size === 1 ? cutBy : undefined;
-      const { partitions = cut?.(request.data, options, 1) } = request;
-      const learnt = await (own ?? learn)(session, { ...request, partitions, options });
+      const asked = withCut(session, { ...request, options }, cutBy);
+      const learnt = await (own ?? learn)(session, asked);
       const { run, facts: learntFacts, tensors: places, judge, ...found } = learnt;
       const data: Dataset = request.data;
       const facts = { ...(data.kind === 'samples' && columnFacts(data)), ...learntFacts };
@@ -239,9 +259,8 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
         ...reportOf(run),
       };
     },
-    ...memoryRulesOf(table, { mustNotSpill, needs, writes, perColumn }),
+    ...memoryRulesOf(table, { mustNotSpill, needs, writes, cutBy, perColumn }),
     ...anew,
-    ...(cutBy && { cutBy: (data, given, hosts) => cutBy(data, valuesOf(table, given), hosts) }),
     ...(unused && { unused: (given, data) => typed(unused(valuesOf(table, given), data)) }),
     ...(takesPairs && { takesPairs: (given) => takesPairs(valuesOf(table, given)) }),
   };
