@@ -128,7 +128,7 @@ function labelsBy(
   names: readonly string[],
   others: readonly number[],
   rows: readonly Split[],
-  label = 'last',
+  { label = 'last', like }: SamplesOptions,
 ) {
   const cellAt =
     (at: number) =>
@@ -144,9 +144,9 @@ function labelsBy(
   // Classes may have a column each, with a 1 in their own: image,healthy,rust
   const isOneOf = ({ cells }: Split) =>
     sumOf(others, (at) => (/^[01](\.0+)?$/.test(cells[at] ?? '') ? Number(cells[at]) : NaN)) === 1;
-  // A column with a single value, such as "checked", is nothing to predict.
+  // A column with a single value, such as "checked", is nothing to learn. In a later table it may be the label.
   const varied = others.filter((at) => new Set(rows.map(cellAt(at)).filter(hasText)).size > 1);
-  if (varied.length === 1 && !rows.every(isOneOf)) return cellAt(varied[0]!);
+  if (varied.length === 1 && like === undefined && !rows.every(isOneOf)) return cellAt(varied[0]!);
   if (names.length === 0 || !rows.every(isOneOf)) return undefined;
   return ({ cells }: Split) => names[others.find((at) => Number(cells[at]) === 1)!]!;
 }
@@ -185,7 +185,7 @@ export async function listedImages(
     top,
     (_, at) => at !== file && listed.some(({ cells }) => hasText(cells[at])),
   );
-  const labelOf = labelsBy(names, others, listed, options.label);
+  const labelOf = labelsBy(names, others, listed, options);
   if (labelOf === undefined) {
     // Without a folder of images, a table with several other columns is data itself.
     if (folder === undefined && options.like?.image === undefined) {
