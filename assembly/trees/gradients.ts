@@ -23,7 +23,8 @@ const HUBER: i32 = 5;
 const TWEEDIE: i32 = 6;
 
 // Rows are processed 64 at a time. `work` has five lists of f64 for these rows: their weights in this turn, the noise
-// that rounds them, their losses as the sum of ERROR and ln SUM, where SUM is above 0, and all bits set if they are LEARNT from.
+// that rounds them, their losses as the sum of ERROR and ln SUM, where SUM is above 0, and the mask LEARNT, which is 0
+// for held-out rows.
 const BLOCK: i32 = 64;
 const NOISE: usize = 512;
 const ERROR: usize = 1024;

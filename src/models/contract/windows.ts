@@ -39,12 +39,13 @@ export type Rows = {
 
 /** The rows of [first, last) that are on this host. */
 export function rowsHere({ u8 }: Arena, tensor: Tensor, { first, last }: Range): Rows {
-  const { own = { first: 0, last }, lay, at, files } = tensor;
+  const { own = { first: 0, last }, lay, files } = tensor;
   if (files) return { first, bytes: openRows({ ...tensor, files }).readRows({ first, last }) };
   const { rowBytes } = sizeOf(tensor);
   const here = { first: Math.max(first, own.first), last: Math.min(last, own.last) };
   const count = Math.max(0, here.last - here.first);
-  const laid = count > 0 && lay ? lay(here) : { at: at + (here.first - own.first) * rowBytes };
+  const laid =
+    count > 0 && lay ? lay(here) : { at: tensor.at + (here.first - own.first) * rowBytes };
   const { list } = laid;
   const bytes = u8.subarray(laid.at, laid.at + (list?.length ?? count) * rowBytes);
   return { first: here.first, list, bytes };
@@ -90,8 +91,8 @@ export async function* collected(crew: Crew, tensor: Tensor): AsyncGenerator<Uin
 
 /** Places of all rows of a tensor on this host, as ranges of consecutive rows. */
 export function* runsOf(tensor: Tensor): Generator<Range & { readonly at: number }> {
-  const { lay, at } = tensor;
-  if (lay === undefined) yield { first: 0, last: sizeOf(tensor).rows, at };
+  const { lay } = tensor;
+  if (lay === undefined) yield { first: 0, last: sizeOf(tensor).rows, at: tensor.at };
   else for (const rows of windowsOf(tensor)) yield { ...rows, at: lay(rows).at };
 }
 

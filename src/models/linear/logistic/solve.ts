@@ -46,9 +46,9 @@ function spreads(
 ): boolean {
   if (!canSpread(data)) return false;
   if (alpha > 0) return areShared(hosts, data) && schedule === 'dynamic';
-  // Models with these losses come here for their spread vectors.
+  // mlr and svm have solvers of their own for whole vectors.
   if (classes !== undefined || isMargin(loss)) return true;
-  // Spread vectors take more clocks, and a copy of the entries' columns: that pays where whole ones outweigh the rows.
+  // Spreading takes more clocks. It pays where the whole vectors of all partitions would be larger than the rows.
   return data.columns >= columnsMin || 2 * partitions * data.columns > data.nonzeros;
 }
 
