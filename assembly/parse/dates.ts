@@ -369,7 +369,8 @@ export function partOf(days: f64, part: i32): f64 {
     // Years that begin in March, as in yearsOf. 2,000 eras keep the days positive.
     const inEra = <u32>(<i32>day + 719468 + 2000 * 146097) % 146097;
     const y = (inEra - inEra / 1460 + inEra / 36524 - inEra / 146096) / 365;
-    return <f64>(((5 * (inEra - (365 * y + y / 4 - y / 100)) + 2) / 153 + 2) % 12);
+    const month: u32 = ((5 * (inEra - (365 * y + y / 4 - y / 100)) + 2) / 153 + 2) % 12;
+    return <f64>month;
   }
   return min(floor((days - day) * 24 + 1e-6), 23);
 }
