@@ -114,7 +114,8 @@ const valid: readonly (readonly [string, object])[] = [
   ['train mlr a --out m', { ...train, out: 'm' }],
   ['train mlr a --out=m', { ...train, out: 'm' }],
   ['train mlr a --out=a=b', { ...train, out: 'a=b' }],
-  ['train --threads 3 mlr a', { ...train, threads: 3, byWork: false }],
+  ['train --threads 3 mlr a', { ...train, threads: 3 }],
+  ['train mlr a --threads 3 --passes 9', { ...train, threads: 3, passes: 9, byWork: false }],
   ['train --lambda 0.5 mlr a', mlr({ lambda: 0.5 })],
   ['train --no-intercept mlr a', mlr({ intercept: false })],
   ['--quiet train mlr a', unread],
@@ -143,7 +144,7 @@ const valid: readonly (readonly [string, object])[] = [
   ['train mlr a --seed 4294967295', { ...train, seed: 4294967295 }],
   ['train mlr a --audit --partitions 9', { ...train, audit: true, partitions: 9 }],
   ['train mlr a --push-timeout 0.5', { ...train, pushTimeoutMs: 500 }],
-  ['train mlr a --threads 2 --threads 2', { ...train, threads: 2, byWork: false }],
+  ['train mlr a --threads 2 --threads 2', { ...train, threads: 2 }],
   ['train mlr -- --odd', { ...train, data: ['--odd'] }],
   [
     'train mlr a --format csv --label y',
