@@ -152,7 +152,7 @@ function complete(
 /** Rules whose kernels note cells that are not read literally. */
 const noted: readonly Rules['kind'][] = ['libsvm', 'csv', 'text'];
 
-/** Parses lines of any rules but those of tables. */
+/** Parses lines by their rules. Tables with columns of any kind have another way: table.ts. */
 export function parseLines(lines: Lines, rules: Parameters<typeof runParser>[1]): void {
   const { thread, task, done } = lines;
   const output = runParser(lines, rules);

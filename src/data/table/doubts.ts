@@ -9,7 +9,7 @@ import type { SamplesOptions } from '../load/sample-options.ts';
 import { plainRange, type ColumnFacts } from './facts.ts';
 import type { FeatureColumn } from './schema.ts';
 
-/** A feature, and the outcome of reading its cells: their numbers, and those that could not be read. */
+/** A feature, and the outcome of reading its cells: their numbers, and the cells that could not be read. */
 export type Tallied = Record<'sum' | 'count' | 'least' | 'largest', number> & {
   readonly feature: FeatureColumn;
   unread?: UnreadCells & { readonly path: string };

@@ -200,7 +200,7 @@ function addTexts(to: Records, from: Records, at: number): void {
   addMeasures(to.i32, from.i32, at);
 }
 
-/** Adds the facts of the lines that follow those of `to`. */
+/** Adds the facts of later lines to `to`. */
 export function addRecords(to: Records, from: Records): void {
   for (let at = 0; at < to.i32.length; at += WORDS) {
     to.i32[at + counts.missing]! += from.i32[at + counts.missing]!;

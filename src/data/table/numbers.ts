@@ -72,7 +72,7 @@ export function leftOutDoubt(column: ColumnFacts, judgement: Judgement | undefin
   return [`${nameOf(column)}: ${rule}: ${remedy}`];
 }
 
-/** Conventions for numbers and dates, from the columns that have a single reading. `before`: those of a model. */
+/** Conventions for numbers and dates, from the columns that have a single reading. `before`: a model's conventions. */
 export function habitsOf(
   columns: readonly ColumnFacts[],
   asked: TableOptions,
