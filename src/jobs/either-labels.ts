@@ -1,40 +1,15 @@
 // Decides whether labels are classes or numbers to predict, if the options do not say it. Labels are read as classes
 // first, unless the first rows of a table have fractions. If the labels look like numbers
 // (models/contract/label-shape.ts), the files are read again.
-import { statSync } from 'node:fs';
 import { SystemError } from '../base/errors.ts';
-import { together } from '../base/together.ts';
-import type { World } from '../base/world.ts';
-import { placeAt } from '../data/remote/address.ts';
 import { loadSamples } from '../data/load-samples.ts';
 import { shapeOfLabels, type LabelShape } from '../models/contract/label-shape.ts';
 import { TEXT_SHARE, valuesIn, valuesOfLabels } from '../models/contract/label-values.ts';
 import type { LoadedSamples, SamplesOptions, KindOf } from '../data/load/sample-options.ts';
 import type { Note } from '../data/tasks.ts';
+import { canReadAgain } from './read-again.ts';
 
 type Reader = Parameters<typeof loadSamples>[2];
-
-/** True if files can be read twice: a pipe cannot. */
-export function isLasting(
-  path: string,
-  { given, remote }: Pick<SamplesOptions, 'given' | 'remote'>,
-  folders = false,
-): boolean {
-  if (given?.has(path) === true) return true;
-  const found = statSync(placeAt(remote, path), { throwIfNoEntry: false });
-  return found?.isFile() === true || (folders && found?.isDirectory() === true);
-}
-
-/** True if all hosts can read the files again. Hosts that borrow a file of rank 0 do not see it, so rank 0 decides. */
-export async function canReadAgain(
-  paths: readonly string[],
-  options: Parameters<typeof isLasting>[1] & { readonly folders: boolean },
-  world: World | undefined,
-): Promise<boolean> {
-  const own = paths.every((path) => isLasting(path, options, options.folders));
-  if (world === undefined) return own;
-  return (await together(world, 'files', (talk) => talk.exchange(own)))[0] === true;
-}
 
 const isOfData = (error: unknown): error is SystemError =>
   error instanceof SystemError && error.code === 'ERR_DATA';

@@ -2,7 +2,7 @@
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
 import { inspectFile, type Inspection } from '../data/inspect.ts';
-import { isLasting } from './either-labels.ts';
+import { isLasting } from './read-again.ts';
 import { withHost } from './housing.ts';
 import { readSamples, watching, withLoaders, type Reading } from './input.ts';
 import type { InspectJob, JobDone, JobHooks } from './job.ts';

@@ -20,7 +20,7 @@ import { tellingTexts } from './telling-columns.ts';
 import { openSession, worldOf } from './housing.ts';
 import type { JobHooks, TrainJob } from './job.ts';
 import { withParts } from './parts.ts';
-import { canReadAgain } from './either-labels.ts';
+import { canReadAgain } from './read-again.ts';
 import { readFor, type Read, type Trainable } from './reading.ts';
 import type { Loaded } from './train-result.ts';
 import { checkHeldBack, checkHolding, idleTimeText } from './unseen.ts';
