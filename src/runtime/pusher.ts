@@ -1,4 +1,4 @@
-// One worker's push: all steps between receiving work and writing down the deltas.
+// One worker's push: all steps from receiving work to logging the deltas.
 import { assert } from '../base/assert.ts';
 import { atOnce } from '../program/module.ts';
 import type { Reads } from '../program/program.ts';
@@ -19,7 +19,7 @@ import { openSharing } from './sharing.ts';
 export type Pusher = {
   /** The program has said that it is done. */
   readonly hasEnded: boolean;
-  /** Number of reads by the clocks that they lagged. */
+  /** Histogram of reads by lag, in clocks. */
   readonly lags: readonly number[];
   readonly gate: Gate;
   readonly created: CreatedTables;
@@ -27,7 +27,7 @@ export type Pusher = {
   prepare(work: unknown, turn: Turn): void;
   /** Runs the program's push on copies of what it reads; its deltas are in the partition's log afterwards. */
   push(work: unknown): unknown;
-  /** Does a work of the runtime in place of a push. Returns the number of the filing to wait for, if there is one. */
+  /** Runs a runtime task on pieces instead of a push. Returns the number of the file request to wait for, if any. */
   pushPieces(work: PieceWork, turn: Turn): number | undefined;
   /** Adds the finished clock of this worker to the ledger, through its last log. */
   enterLedger(): void;
@@ -95,7 +95,7 @@ export function openPusher(stage: Stage): Pusher {
       if (plan.audit) views.table(ledgerTable).inc(worker, [1]);
     },
     shared() {
-      // To be saved by the scheduler, the state of this worker's partitions must be on its host.
+      // The scheduler saves the state of this worker's partitions, so that state must be sent to the scheduler's host.
       if (plan.ownState && plan.keepEveryMs !== undefined) {
         const { first, last } = bytesOf(plan.ownState, partitionsOf(plan, stage.thread));
         sharing.share(ownBuffer, first, last - first);

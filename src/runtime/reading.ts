@@ -1,6 +1,5 @@
-// Rows that a push reads: copies of the rows that it declares, which the views of its tables show, and the number of
-// clocks that they lag. An audited run checks this lag against the ledger, a table in which each worker counts its
-// finished clocks.
+// Copies the rows that a push declares, points its table views at the copies, and measures their lag in clocks. An
+// audited run checks this lag against the ledger, a table in which each worker counts its finished clocks.
 import { SystemError } from '../base/errors.ts';
 import type { Reads } from '../program/program.ts';
 import type { DeltaLog } from '../tables/delta-log.ts';
@@ -14,7 +13,7 @@ import type { Gate } from './freshness-gate.ts';
 import { ledgerTable, runWorker } from './plan.ts';
 
 type Reading = {
-  /** Number of reads by the clocks that they lagged. */
+  /** Histogram of reads by lag, in clocks. */
   readonly lags: readonly number[];
   /** Points the views at fresh copies of the rows, and at the log of the push at `clock`. */
   open(clock: number, reads: Reads, log: DeltaLog): void;
@@ -52,7 +51,7 @@ export function openReading(
     const breach = audit(policy, { worker, clock, ledger: seen });
     if (breach) throw new SystemError('ERR_STALENESS', describeBreach(breach));
   };
-  // A scheduled push starts when all before it are folded: there is no lag to measure.
+  // A scheduled push starts after all earlier pushes are folded, so there is no lag to measure.
   const isMeasured = program.schedule === undefined;
 
   return {

@@ -16,16 +16,16 @@ import { openAllWorkers, openLocalWorkers, type Heard } from './scheduled/mailbo
 export type SchedulerSummary = {
   readonly clocks: number;
   readonly stopped: boolean;
-  /** Number of pairs in flight at once for which an audited run has checked the program's conflict rule. */
+  /** Audited runs: number of concurrent pairs that were checked against the program's conflict rule. */
   readonly auditedPairs: number | undefined;
 };
 
-/** Number of clocks without work after which a program counts as endless. */
+/** After this many consecutive clocks without work, the program is taken to loop forever. */
 const idleMax = 100_000;
 
 const wait = (until: () => boolean): Step => ({ kind: 'wait', why: 'waitingForWork', until });
 
-/** Checks what `schedule` returned: a list with a work for each worker. */
+/** Checks that `schedule` returned a list with at most one work item per worker. */
 function checkWorks(works: readonly unknown[], workers: number): void {
   if (!Number.isInteger(works.length)) {
     const rule = 'schedule returns a list with a work for each worker, or undefined at the end';
@@ -43,9 +43,9 @@ export function schedulerLoop(stage: Stage): Loop<SchedulerSummary> {
   /** The clock that is being scheduled or pulled. */
   let clock = 0;
   let pulled = 0;
-  /** Number of works in flight, by clock: from clock `pulled` on. */
+  /** Number of work items in flight for each clock, starting at clock `pulled`. */
   const flights: number[] = [];
-  /** Number of clocks in a row without work. */
+  /** Number of consecutive clocks without work. */
   let idle = 0;
   const program = openScheduleContext(stage, {
     now: () => clock,
@@ -57,7 +57,7 @@ export function schedulerLoop(stage: Stage): Loop<SchedulerSummary> {
   });
   const workers = plan.cluster ? openAllWorkers(stage) : openLocalWorkers(stage);
 
-  /** Hands out the next works; false if there are none. */
+  /** Schedules and sends the next clock's work. Returns false if there is none. */
   const schedule = (): boolean => {
     clock = pulled + flights.length;
     const works = program.schedule();

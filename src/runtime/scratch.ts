@@ -11,7 +11,7 @@ import type { RunPlan } from './plan.ts';
 const owners = { program: 0, runtime: 4 } as const;
 const lineBytes = 8;
 
-/** Workers, scheduler and mailbox. */
+/** Allocates the address cells for all workers, plus two for the scheduler and the mailbox. */
 export const planScratch = (arena: Arena, threads: number): number =>
   allocateCleared(arena, (threads + 2) * lineBytes);
 

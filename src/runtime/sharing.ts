@@ -9,10 +9,10 @@ import { hostsOf, type RunPlan } from './plan.ts';
 import type { Sharing } from '../program/program.ts';
 import { openSpaces, type Part, type Spaces } from './spaces.ts';
 
-/** Most parts in one message. A part has four numbers of up to 5 bytes; 32 bytes a part leave a third of the room free. */
+/** Maximum parts per message. A part is four numbers of up to 5 bytes, so 32 bytes per part leave a third spare. */
 const partsMax = Math.floor(limits.messageBytesMax / 32);
 
-/** `to` of bytes for all other hosts. */
+/** Value of `to` that sends to all other hosts. */
 export const everyone = -1;
 
 type PushLog = { readonly worker: number; readonly clock: number; readonly used: number };
@@ -28,8 +28,8 @@ export type OpenSharing = Sharing & {
 type Placed = Part & { readonly at: number };
 
 /**
- * Orders the parts by space, and joins parts that touch or overlap both here and on the other host. Parts that overlap
- * only there stay in the order in which they were shared: the last one counts.
+ * Sorts the parts by space, and merges parts that touch or overlap both here and on the receiver. If parts overlap only
+ * on the receiver, the original order is kept, so that the last write wins.
  */
 function merge(parts: readonly Placed[]): readonly Placed[] {
   const merged: Placed[] = [];
@@ -90,7 +90,7 @@ function openParcels(own: number) {
   };
 }
 
-/** `role`: bytes without a target go from workers to the scheduler's host, and from the scheduler to all other hosts. */
+/** `role` sets the default receiver: workers send to the scheduler's host, the scheduler to all other hosts. */
 export function openSharing(
   arena: Arena,
   plan: RunPlan,

@@ -1,33 +1,33 @@
-// Memory whose bytes the hosts of a scheduled run share, as numbered spaces: dense tables, buffers, pieces of spread
-// state, and the workers' delta logs. All hosts number the spaces alike. Bytes are named by a space and an offset in
-// it, never by an address, since each host lays out its memory in its own way.
+// Numbers the memory regions ("spaces") that the hosts of a scheduled run share: dense tables, buffers, pieces of
+// spread state, and the workers' delta logs. All hosts use the same numbers. Bytes are identified by space and offset,
+// never by address, since each host has its own memory layout.
 import { assert } from '../base/assert.ts';
 import { SystemError } from '../base/errors.ts';
 import type { Arena } from '../memory/arena.ts';
 import { openPieces, type Pieces } from '../memory/pieces.ts';
 import { logAt, roomy, type RunPlan } from './plan.ts';
 
-/** A range of bytes in a space. On the wire: these three numbers, for one part after the other. */
+/** A range of bytes in a space. On the wire, each part is these three numbers. */
 export type Part = { readonly space: number; readonly from: number; readonly bytes: number };
 
 export type Spaces = {
   /** @throws ERR_PROGRAM when no buffer or table has this name */
   numberOf(name: string): number;
-  /** Space of the delta log of a worker of all hosts, at a clock. */
+  /** Space of a worker's delta log at a clock. `worker` is numbered across all hosts. */
   logOf(worker: number, clock: number): number;
   pieceOf(name: string, piece: number): number;
-  /** Bytes of a piece that is here. */
+  /** Size of a piece that is on this host. */
   bytesOf(space: number): number;
-  /** The byte offset of a part in this host's memory; it is within its space. */
+  /** Address of a part in this host's memory. Checks that the part lies within its space. */
   at(part: Part): number;
-  /** Bytes of the room that a piece has here. */
+  /** Bytes allocated for a piece on this host. */
   roomOf(space: number): number;
   /**
-   * Makes room for a piece that comes to this host, unless the program has made the piece here. `room`: size of its
-   * room on the last host, so that larger pieces can use the room later.
+   * Allocates memory for an incoming piece, unless the program has already made it here. `room` is the size allocated
+   * on the previous host, so that larger pieces can reuse the memory later.
    */
   enter(space: number, bytes: number, room: number): void;
-  /** Frees the room of a piece that has left this host. */
+  /** Frees the memory of a piece that has left this host. */
   leave(space: number): void;
 };
 
@@ -48,7 +48,7 @@ export function openSpread(arena: Arena, { pieces, check }: RunPlan): (name: str
 
 type Space = { readonly name: string; readonly at: number; readonly bytes: number };
 
-/** Spaces that every host has whole. */
+/** Spaces that every host holds in full: tables and buffers. */
 const wholeSpaces = ({ tables, buffers, bufferBytes }: RunPlan): readonly Space[] => [
   ...tables.map(({ name, at, rows, rowBytes }) => ({ name, at, bytes: rows * rowBytes })),
   ...Object.entries(buffers).map(([name, at]) => ({ name, at, bytes: bufferBytes[name] ?? 0 })),

@@ -22,7 +22,7 @@ export type ThreadState = {
 
 export type Surroundings = {
   readonly workers: readonly ThreadState[];
-  /** For a scheduled program, on its host. */
+  /** Set only in a scheduled run, on the scheduler's host. */
   readonly scheduler: ThreadState | undefined;
   readonly scheduled: boolean;
   /** The host that this one waits for, if it waits for one, and its clock. */

@@ -15,7 +15,7 @@ export function openWorker(stage: Stage): Loop<WorkerSummary> {
   return open(stage);
 }
 
-/** Steps of a loop that shares its thread. Notes activities and waits, as runLoop does for loops with their own thread. */
+/** Wraps a loop that shares its thread. Records activities and waits, as runLoop does for a loop on its own thread. */
 function sharing({ control, thread, gauge, nowMs }: Stage, { steps }: Loop<unknown>) {
   let sinceMs = 0;
   const next = () => {

@@ -1,8 +1,7 @@
-// The auditor of schedules: it finds two items that are in flight at once though they must not be.
+// Audits a schedule: detects two conflicting items that are in flight at the same time.
 //
-// It does not trust the scheduler. It gets the beginning and end of every item, and asks the program's own rule
-// about every pair in flight: correlations from the data or parts of a grid, not the contents of a cache or a
-// filter.
+// The auditor does not trust the scheduler. It is told when each item begins and ends, and checks every pair in flight
+// with the program's own rule. That rule uses correlations from the data or parts of a grid, never a cache or a filter.
 import { SystemError } from '../base/errors.ts';
 
 /** The reason why `a` and `b` may not be in flight at once; undefined when they may. */

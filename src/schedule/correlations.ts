@@ -1,14 +1,14 @@
-// Known correlations of pairs of variables, for the dependency filter. Nearly all are weak and take one bit each;
-// only strong ones are kept as numbers.
+// Cache of pairwise correlations for the dependency filter. Nearly all are weak and take one bit each; only strong ones
+// are stored as numbers.
 //
 //   slot   0   1   2  …            known   a bit for each pair of slots
 //   of     x7  x0  x31 …           strong  by slot: the slots it is strongly correlated with
 //
-// Variables share a fixed number of slots. A new variable takes the slot of the variable that was unused for longest,
-// whose correlations are forgotten. So memory does not depend on the number of variables.
+// Variables share a fixed number of slots, so memory does not depend on the number of variables. A new variable evicts
+// the least recently used one, along with its correlations.
 //
-// Only new variables cost time: moments are needed between the new variables of a list and all of its variables. Of
-// two known variables that have not met yet, one counts as new.
+// Only new variables cost time: moments are needed between the new variables of a list and all of its variables. If two
+// cached variables have no cached correlation, one of them counts as new.
 //
 //            new      known
 //   new    │ moments  moments │
@@ -32,24 +32,24 @@ export type Correlations = {
    * variables of `list` count as used, so that they keep their slots for longer than others.
    */
   unknown(list: readonly number[], count: number): Int32Array;
-  /** Number of new variables, which are the first of `list`: every unknown pair contains one of them. */
+  /** Number of new variables at the start of `list`. Every unknown pair contains one of them. */
   newOf(list: Int32Array): number;
-  /** Forgets all correlations: the weights of the moments have changed. */
+  /** Forgets all correlations. Needed when the weights behind the moments change. */
   clear(): void;
   readonly slots: number;
   /** Number of known pairs that are strongly correlated. */
   readonly strong: number;
 };
 
-/** The known bits of this many slots take 2 MiB. */
+/** With this many slots, the `known` bitmap takes 2 MiB. */
 const slotsDefault = 4096;
 
-/** The slot of each variable; when all are taken, a new variable gets the one that was unused for longest. */
+/** Maps variables to slots. When all slots are taken, the least recently used one is evicted. */
 function createDirectory(slots: number, forget: (slot: number) => void) {
   const slotOf = new Map<number, number>();
   const variables = new Int32Array(slots);
-  // A ring through all slots, the longest unused first; the last cell is its head. (A Map keeps an order too, but
-  // finding its first entry means passing all deleted ones.)
+  // A circular linked list of slots, least recently used first; the last cell is its head. (A Map is ordered too, but
+  // finding its first entry scans past all deleted ones.)
   const [before, after] = [new Int32Array(slots + 1), new Int32Array(slots + 1)];
   const join = (a: number, b: number) => {
     after[a] = b;
@@ -104,7 +104,7 @@ function createPairs(slots: number, threshold: number) {
   const bit = (a: number, b: number) =>
     ((known[a * words + (b >>> 5)] ?? 0) & (1 << (b & 31))) !== 0;
   return {
-    // A variable that is forgotten clears only its own row: a pair is known when both rows say so.
+    // Evicting a variable clears only its own row, so a pair is known only if both rows have the bit.
     isKnown: (a: number, b: number) => bit(a, b) && bit(b, a),
     /** Correlation of a known pair. */
     correlation: (a: number, b: number) => strong[a]!.get(b) ?? 0,
@@ -138,7 +138,10 @@ function createPairs(slots: number, threshold: number) {
   };
 }
 
-/** Indices of slots with unknown correlation to one of the last `count`, new ones first. −1: a variable without a slot. */
+/**
+ * Indices into `places` of the variables with an unknown correlation to one of the last `count`, new ones first. A
+ * place of −1 is a variable without a slot.
+ */
 function unmet(
   places: readonly number[],
   count: number,
@@ -166,7 +169,7 @@ export function createCorrelations(options: {
   const { threshold, slots = slotsDefault } = options;
   assert(threshold > 0 && slots > 1, 'a threshold above 0, and room for pairs');
   const pairs = createPairs(slots, threshold);
-  /** Roots of Σ x², by slot. */
+  /** √(Σ x²), by slot. */
   const norms = new Float64Array(slots);
   const directory = createDirectory(slots, pairs.forget);
   const { isKnown } = pairs;

@@ -1,12 +1,12 @@
-// Measured costs of blocks: an estimate that is known beforehand (nonzeros, say) times the measured milliseconds
-// per unit, averaged with exponentially falling weights.
+// Estimates the cost of blocks: a size that is known beforehand (nonzeros, say) times the measured milliseconds per
+// unit, as an exponential moving average.
 //
 //   cost(b) = units(b) · rate(b)
 //   rate(b) ← (1 − a) rate(b) + a · ms / Σ units(b')      b' the blocks of b's worker
 //
-// A worker's time is measured for all of its blocks together; since the blocks that share a worker change, their
-// rates separate in time. Pass the costs to `balance` (rotation.ts), and only if the result does not depend on
-// which worker does which work: measured times are never the same twice.
+// A worker's time is measured for all of its blocks together. The blocks that share a worker change, so individual
+// rates emerge over time. Pass the costs to `balance` (rotation.ts) only if the result does not depend on which worker
+// does which work: measured times are not reproducible.
 export type Costs = {
   of(block: number): number;
   /** Records that a worker took `ms` for these blocks together. */
@@ -18,7 +18,7 @@ export function createCosts(
   { weight = 0.25 }: { readonly weight?: number } = {},
 ): Costs {
   const rates = new Map<number, number>();
-  /** Rate of all blocks, for blocks that were not measured. */
+  /** Average rate over all blocks: the default for a block that has not been measured. */
   let usual: number | undefined;
   const averaged = (old: number | undefined, rate: number) =>
     old === undefined ? rate : old + weight * (rate - old);

@@ -5,8 +5,8 @@
 //
 // The choice is greedy, so the best candidate is only rejected because of one in flight.
 //
-// The dispatcher knows which variables are in flight. It takes candidates from a source: pickers beside it
-// (schedule.ts), or pickers on other threads and hosts (shards.ts).
+// The dispatcher tracks which variables are in flight. It takes candidates from a source: local pickers (schedule.ts),
+// or pickers on other threads and hosts (shards.ts).
 import { SystemError } from '../base/errors.ts';
 import type { Prng } from '../base/prng.ts';
 import type { Correlations } from './correlations.ts';
@@ -20,12 +20,12 @@ export type Rejection = {
   readonly where: 'phase' | 'flight';
 };
 
-/** Most rejections that a phase lists; `turnedDown` counts all. */
+/** Maximum number of rejections that a phase lists; `turnedDown` counts all. */
 const rejectionsMax = 64;
 
 type Filtered = {
   readonly kept: Int32Array;
-  /** Candidates that are not updated: rejected, or more than were wanted. */
+  /** Candidates that are not updated: rejected, or surplus. */
   readonly left: Int32Array;
   readonly rejected: readonly Rejection[];
   readonly turnedDown: number;
@@ -127,7 +127,7 @@ function createFlights(depth: number) {
 /** Candidates of one picker, best first. */
 export type Pool = { readonly picker: number; readonly candidates: Int32Array };
 
-/** Source of candidates, to which unused ones return. */
+/** Supplies candidates, and takes unused ones back. */
 export type Source = {
   /** Up to `count` candidates of the next range that has some. */
   draw(prng: Prng, count: number, inFlight: ReadonlySet<number>): Pool | undefined;
@@ -139,7 +139,7 @@ export type Source = {
 
 export type DispatchOptions = {
   readonly want: number;
-  /** Most variables of a phase: `want`, or the largest block. */
+  /** Maximum variables per phase: `want`, or the size of the largest block. */
   readonly most: number;
   readonly depth: number;
   readonly correlations: Correlations | undefined;
@@ -150,11 +150,11 @@ export type DispatchOptions = {
 };
 
 /**
- * Estimates how many candidates fill a phase, at most twice as many as are wanted. More would be a waste: each
- * candidate costs its correlations with all others, and in most data few pairs are rejected.
+ * Estimates how many candidates are needed to fill a phase, capped at 2 × `want`. More would be wasteful: each
+ * candidate needs its correlations with all others, and in most data few pairs are rejected.
  */
 function createPoolSize({ want, correlations, pool }: DispatchOptions) {
-  /** Rejections per phase, averaged with exponentially falling weights. */
+  /** Exponential moving average of rejections per phase. */
   let usual = want;
   return {
     get size() {
@@ -171,7 +171,7 @@ export function createDispatcher(source: Source, options: DispatchOptions) {
   const poolSize = createPoolSize(options);
   let number = 0;
   let pool: Pool | undefined;
-  /** Number of ranges in a row whose candidates were all rejected; 0 again when a phase ends. */
+  /** Number of consecutive ranges whose candidates were all rejected. Reset when a phase ends. */
   let blocked = 0;
   const isFull = () => flights.full || blocked >= ranges;
   const draw = (prng: Prng) => source.draw(prng, poolSize.size, flights.inFlight);
@@ -223,7 +223,7 @@ export function createDispatcher(source: Source, options: DispatchOptions) {
       blocked = 0;
       source.learn(picker, picked, changes);
     },
-    /** Returns drawn candidates whose priorities are out of date. */
+    /** Gives the drawn candidates back to the source, when their priorities are out of date. */
     dropPool(): void {
       if (pool !== undefined) source.back(pool.picker, pool.candidates);
       pool = undefined;

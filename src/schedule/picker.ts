@@ -1,11 +1,11 @@
-// Pickers propose the variables to update next: they are the half of a schedule that knows all variables. The
-// dispatcher (dispatch.ts) decides about the few that were proposed.
+// Pickers propose the variables to update next. They are the half of a schedule that knows all variables; the
+// dispatcher (dispatch.ts) sees only the few that are proposed.
 //
 //   picker ── take ──▶ candidates, best first ──▶ filter ──▶ phase ──▶ workers
-//      ▲  ◀── back ── those that the phase left out                      │
+//      ▲  ◀── back ── candidates that the phase left out                 │
 //      └───── learn ── how much each variable changed ◀──────────────────┘
 //
-// A picker has the variables of one range, so that several pickers can share very wide models.
+// Each picker covers one range of variables, so that several pickers can share a very wide model.
 import type { Prng } from '../base/prng.ts';
 import type { Range } from '../base/ranges.ts';
 
@@ -18,16 +18,16 @@ export type Picker = {
   learn(variables: Int32Array, changes: Float64Array): void;
   /** Sets priorities of all variables of the range, for programs that compute better ones. */
   setPriorities(values: Float64Array): void;
-  /** The priority that a variable was picked by; 0 if there are none. */
+  /** The priority that a variable was picked by; 0 if the picker has no priorities. */
   priority(variable: number): number;
 };
 
 const noPriority = { learn: () => undefined, setPriorities: () => undefined, priority: () => 0 };
 
 /**
- * Picks variables in cyclic order: the next `count`, from the first to the last and around again; returned variables
- * go first. With `bounds`, picks static blocks: the next block, whatever `count` is; returned variables go before it,
- * as a block of their own. `passes`: number of rounds.
+ * Picks the next `count` variables in cyclic order, starting with any that were given back. With `bounds`, picks the
+ * next static block instead, whatever `count` is; variables that were given back come first, as a block of their own.
+ * `passes`: number of rounds.
  */
 export function createOrderPicker(
   range: Range,
@@ -99,9 +99,9 @@ export function createRandomPicker(range: Range): Picker {
 }
 
 /**
- * Cuts the ordered variables into blocks of about the same cost, of about `want` variables and at most twice as
- * many. Without its last variable, no block costs more than its share. Returns the beginnings of the blocks, and
- * the end.
+ * Cuts the ordered variables into blocks of about equal cost. A block has about `want` variables, and at most twice
+ * that. It exceeds its share of the cost by at most its last variable. Returns the start index of each block, followed
+ * by the end index.
  */
 export function balancedBounds(
   range: Range,

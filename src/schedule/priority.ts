@@ -3,11 +3,11 @@
 //   P(j) = (w_j + η) / Σ_k (w_k + η)        w_j = |Δ_j|, or Δ_j²        Xing et al. 2015; Lee 2014
 //   η = floor · Σw / #{w > 0}               a share of the mean, so it shrinks with the changes
 //
-// η lets variables return that had stopped changing. It is a choice between two draws, so the weights need no lower
-// bound. At first all variables are visited once, in order, to find priorities; a program may also set them itself
-// (violations of optimality, say).
+// η gives variables that have stopped changing a chance to be picked again. It is implemented as a choice between a
+// weighted and a uniform draw, so the weights need no lower bound. An initial sweep visits all variables once, in
+// order, to find priorities; a program may also set them itself (violations of optimality, say).
 //
-// With `top` the largest weights are taken in order, without chance: a working set.
+// With `top`, the variables with the largest weights are taken deterministically, as a working set.
 import { SystemError } from '../base/errors.ts';
 import type { Prng } from '../base/prng.ts';
 import type { Range } from '../base/ranges.ts';
@@ -20,7 +20,7 @@ export type PriorityOptions = {
   readonly floor: number;
 };
 
-/** Largest weight: the sum over all variables stays finite. */
+/** Cap on a weight, so that the sum over all variables stays finite. */
 const weightMax = 1e290;
 
 /** Uniform in [0, 1) with 53 bits: 32 are too few to reach each of 10^8 variables evenly. */
@@ -36,7 +36,7 @@ function diverged(variable: number, change: number): SystemError {
 
 type Excluded = { has(index: number): boolean; readonly size: number };
 
-/** Draws a variable that is not excluded: by weight, or with probability η uniformly. */
+/** Draws a variable that is not excluded, with probability proportional to its weight + η. */
 function draw(
   prng: Prng,
   tree: ReturnType<typeof createWeightTree>,

@@ -1,4 +1,4 @@
-// Distributes items over workers. Blocks that go round from host to host are in src/models/parts.ts.
+// Distributes items over workers. For blocks that rotate between hosts, see src/models/parts.ts.
 import { rangeOf, type Range } from '../base/ranges.ts';
 
 /**

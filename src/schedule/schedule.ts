@@ -1,13 +1,13 @@
-// A schedule decides which variables are updated next, all of them at once, and how many phases may be in flight
-// before the changes of the first are known. A pure machine: a program calls it from its `schedule` and `pull`, and
-// may use an object of its own with the same four functions instead.
+// A schedule decides which variables are updated together next, and how many phases may be in flight before the changes
+// of the first are known. It is a pure machine that a program calls from its `schedule` and `pull`. A program may
+// substitute its own object with the same four functions.
 //
 //   candidates ──▶ the program computes their moments ──▶ correlations.note
 //   next       ──▶ a phase, in flight from now on
-//   done       ◀── what became of it: |Δ| of its variables
+//   done       ◀── the phase's result: |Δ| of its variables
 //
 //   kind      which come first                                   conflicts
-//   dynamic   those that changed most (priority.ts)              filtered
+//   dynamic   the variables that changed most (priority.ts)      filtered
 //   random    any, with the same chance                          filtered
 //   cyclic    the next in order                                  filtered
 //   static    the next of fixed blocks that cost about the same  filtered
@@ -33,9 +33,9 @@ export type Schedule = {
    */
   candidates(prng: Prng): Int32Array;
   /**
-   * The next phase. Undefined: nothing may start before something in flight has ended, or before the moments of
-   * another range's candidates are noted; then `candidates` is not empty, and `next` is worth another call. With
-   * nothing in flight, undefined means that no variable has a priority and nothing is left to do.
+   * The next phase, or undefined. Undefined means that a phase in flight must end first, or that the moments of another
+   * range's candidates must be noted first. In the second case `candidates` is not empty: note them and call again.
+   * With nothing in flight, undefined means that no variable has a priority and nothing is left to do.
    */
   next(prng: Prng): Phase | undefined;
   /** Ends a phase: `changes[i]` is |Δ| of its variable i. */
@@ -61,9 +61,9 @@ export type ScheduleOptions = {
   readonly costs?: ((variable: number) => number) | undefined;
   /** Phases in flight besides the newest. Default: 0. */
   readonly depth?: number;
-  /** Number of candidates for a phase. Default with a filter: as many as recent phases needed, at most 2 want. */
+  /** Candidates per phase. Default with a filter: as many as recent phases needed, at most 2 × `want`. */
   readonly pool?: number;
-  /** Ranges of the variables, each with its own picker, in turns. Default: 1. */
+  /** Number of ranges that the variables are cut into. Each has its own picker, and they take turns. Default: 1. */
   readonly schedulers?: number;
 };
 

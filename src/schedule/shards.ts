@@ -1,7 +1,7 @@
-// Several schedulers for very wide models: the variables are cut into ranges, and each range has a shard that picks
-// from it. A shard runs beside the worker that has it, on any thread or host. Priorities and draws, whose costs grow
-// with the number of variables, are the work of shards. The coordinator, in the program's scheduler, knows only the
-// proposals and the variables in flight.
+// Sharded scheduling for very wide models: the variables are cut into ranges, and one shard picks from each range. A
+// shard runs with the worker that holds it, on any thread or host. Shards keep the priorities and do the draws, whose
+// cost grows with the number of variables. The coordinator, in the program's scheduler, knows only the proposals and
+// the variables in flight.
 //
 //   coordinator ── order {in flight, ended, left} ──▶ shard s      as part of a work
 //               ◀── proposal {candidates, priorities} ──           as part of its partial
@@ -27,7 +27,7 @@ export type PlanOrder = {
   readonly shard: number;
   readonly count: number;
   readonly seed: number;
-  /** Variables in flight, of the shard's range. */
+  /** Variables of the shard's range that are in flight. */
   readonly inFlight: readonly number[];
   /** Variables updated since the last order, and their |Δ|. */
   readonly ended: readonly number[];
@@ -68,14 +68,14 @@ export function createShard(options: ScheduleOptions, shard: number): Shard {
 }
 
 export type Coordinator = Omit<Schedule, 'setPriorities'> & {
-  /** Orders for shards without an unused proposal or an order under way. */
+  /** New orders for every shard that has neither an unused proposal nor a pending order. */
   orders(prng: Prng): readonly PlanOrder[];
   propose(proposals: Iterable<Proposal>): void;
 };
 
 type Post = {
   readonly range: Range;
-  /** An order is under way. */
+  /** True while an order is pending. */
   asked: boolean;
   proposal: Proposal | undefined;
   ended: number[];

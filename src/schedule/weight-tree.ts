@@ -1,5 +1,5 @@
-// Weights of very many variables: draws one, or finds the largest, without looking at all of them. Each level has a
-// number for every 16 of the level below, their sum or their maximum:
+// A tree over very many weights: samples an index, or finds the largest weight, in logarithmic time. Each node holds
+// the sum or the maximum of 16 nodes of the level below:
 //
 //   level 2   ┌ 31 ┐                              a draw goes down from the top,
 //   level 1   ├ 12 ┬ 19 ┐                         a change goes up again: both cost
@@ -46,7 +46,7 @@ function descend(values: Float64Array, range: { first: number; last: number }, p
   for (let i = range.first; i < range.last; i++) {
     const value = values[i]!;
     if (value === 0) continue;
-    // If rounding leaves the point behind the last child, the last child with a weight is found.
+    // If rounding puts the point past the last child, the last child with a nonzero weight is returned.
     found = i;
     if (rest < value) break;
     rest -= value;

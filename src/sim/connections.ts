@@ -1,5 +1,5 @@
 // Connections between simulated hosts that behave like TCP: frames arrive in the order in which they were sent. A
-// connection may break at any moment; frames under way are then lost, or arrive late, when the next connection is
+// connection may break at any moment; frames in flight are then lost, or arrive late, when the next connection is
 // already open. Each end notices at a different time.
 //
 //   write ─▶ sender's line ─▶ latency, jitter, loss ─▶ cut? ─▶ receiver's line ─▶ thread ─▶ frame
@@ -33,14 +33,14 @@ export type Endpoint = {
 type Way = {
   readonly from: number;
   readonly to: number;
-  /** Frames under way, `undefined` for the end; every arrival takes the first. */
+  /** Queue of frames in flight; `undefined` marks the end of the stream. Each arrival event takes the first. */
   readonly frames: (Frame | undefined)[];
   freeMs: number;
   lastArrivalMs: number;
   heldUntilMs: number;
   /** No more frames can be sent. */
   ended: boolean;
-  /** No more frames are delivered: `to` was told, has closed it, or is gone. */
+  /** No more frames are delivered: `to` has seen the end, has closed the connection, or has crashed. */
   deaf: boolean;
 };
 
@@ -54,7 +54,7 @@ type Host = {
 };
 
 const segmentBytes = 1460;
-/** Least time after which TCP asks again for a lost last segment. */
+/** Minimum delay before TCP probes for a lost last segment (tail loss probe). */
 const tailProbeMs = 10;
 const retransmitTimeoutMs = 200;
 /** Processing time of a frame in the mailbox actor: a constant, and a part for each byte (5 GB/s). */
@@ -114,7 +114,7 @@ export class Connections {
     return host.processor;
   }
 
-  /** Ends host `rank`. Unless `silent`, its system closes its connections. */
+  /** Crashes host `rank`. Unless `silent`, its operating system closes its connections. */
   crash(rank: number, silent: boolean): void {
     const host = this.#host(rank);
     host.endpoint = undefined;
@@ -172,8 +172,8 @@ export class Connections {
   }
 
   /**
-   * Closes the direction from `by`; the other end is told after the frames under way to it. With `hears`, `by`
-   * still receives frames under way to itself.
+   * Closes the sending side of `by`. The other end is notified after the frames in flight. With `hears`, `by` keeps
+   * receiving (a half-close).
    */
   close(connection: number, by: number, hears: boolean): void {
     const open = this.#open.get(connection);
@@ -195,7 +195,7 @@ export class Connections {
     }
   }
 
-  /** Loses the frames in one direction, or delivers them late; then tells the receiver. */
+  /** Drops or delays the frames in flight in one direction, then notifies the receiver. */
   #breakWay(open: Connection, way: Way): void {
     if (way.deaf) return;
     way.ended = true;
@@ -235,7 +235,7 @@ export class Connections {
     if (endpoint !== undefined) processor.run(costMs, `host ${rank}`, () => act(endpoint));
   }
 
-  /** Schedules the arrival of a frame, or of the end. */
+  /** Schedules the arrival of a frame, or of the end of the stream. */
   #put(open: Connection, way: Way, frame: Frame | undefined): void {
     const { latencyMs, bytesPerMs, loss } = this.#faults.link;
     const { nowMs } = this.#time;
@@ -266,7 +266,7 @@ export class Connections {
     else this.#time.at(timeMs, what, act);
   }
 
-  /** Delivers the first frame under way, unless it is delayed. */
+  /** Delivers the first frame in flight, unless it is delayed. */
   #arrive(open: Connection, way: Way): void {
     if (way.deaf || way.frames.length === 0) return;
     const { nowMs } = this.#time;
@@ -310,7 +310,7 @@ export class Connections {
     this.#tell(way.to, act, costMs);
   }
 
-  /** Accepts no more frames; those under way arrive, then the end. */
+  /** Accepts no more frames. Frames in flight still arrive, followed by the end of the stream. */
   #end(open: Connection, way: Way): void {
     if (way.ended) return;
     way.ended = true;

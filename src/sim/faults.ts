@@ -27,13 +27,13 @@ export type Cut = {
 export type Reset = { readonly a: number; readonly b: number; readonly atMs: number };
 
 /**
- * Shares of frames with faults inside a connection. TCP has no such faults, so plans with them use sessions that
- * send again by themselves (SessionConfig.resendMs).
+ * Rates of frame-level faults within a connection. TCP has no such faults, so a plan with them needs sessions that
+ * retransmit (SessionConfig.resendMs).
  */
 export type Channel = {
   readonly lost: number;
   readonly twice: number;
-  /** Share of the frames that arrive before the one that was sent before them. */
+  /** Share of frames that overtake the frame sent before them. */
   readonly overtaking: number;
   /** Frames of a replaced connection arrive after frames of the new one. */
   readonly stale: boolean;
@@ -94,11 +94,11 @@ export type TransientStragglers = {
   readonly horizonMs: number;
 };
 
-/** One host at a time, drawn at random, is frozen, for `share` of the time in all. */
+/** Freezes one random host at a time, for a total of `share` of the time. */
 export function transientStragglers(prng: Prng, options: TransientStragglers): Slowdown[] {
   const { size, stallMs, share, horizonMs } = options;
   const slowdowns: Slowdown[] = [];
-  // Varying the period by half keeps stalls from falling into step with clocks.
+  // Stalls and gaps vary by ±50%, so that stalls do not synchronise with clocks.
   const gapMs = (stallMs * (1 - share)) / share;
   for (let fromMs = gapMs * prng.uniform(); fromMs < horizonMs;) {
     const untilMs = fromMs + stallMs * (0.5 + prng.uniform());

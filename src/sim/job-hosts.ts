@@ -1,7 +1,6 @@
-// The hosts of a job inside one process: each runs the job's real code (load, train, evaluate) over a memory of its
-// own. They exchange data directly. A run of one host is carried out at once; a run of all hosts waits until all
-// have asked for it, and is then carried out on virtual time (simulated-runs.ts), or as it was recorded
-// (replayed-runs.ts).
+// Runs all hosts of a job inside one process. Each runs the job's real code (load, train, evaluate) over its own
+// memory, and they exchange data directly. A single-host run executes at once. A run of all hosts waits until all have
+// requested it, and then executes on virtual time (simulated-runs.ts) or from a record (replayed-runs.ts).
 import { assert } from '../base/assert.ts';
 import { SystemError } from '../base/errors.ts';
 import type { World } from '../base/world.ts';
@@ -40,7 +39,7 @@ export type HostsOptions = {
   readonly runOne?: (run: HostRun) => Promise<RunResult>;
 };
 
-/** A point that all hosts must reach: the last one completes it for all. */
+/** A barrier: the last host to arrive completes it for all. */
 type Meeting<T, R> = {
   readonly brought: (T | undefined)[];
   readonly waiting: { resolve(all: readonly R[]): void; reject(error: Error): void }[];
@@ -91,7 +90,7 @@ class Meetings<T, R> {
   }
 }
 
-/** Number of reads by staleness, added up over workers; without zeros at the end. */
+/** Sums the workers' histograms of reads by lag, and drops trailing zeros. */
 export function sumLags(all: readonly (readonly number[])[]): number[] {
   const lags: number[] = [];
   for (const own of all) own.forEach((n, lag) => (lags[lag] = (lags[lag] ?? 0) + n));
@@ -168,7 +167,7 @@ export function openHosts(options: HostsOptions): readonly JobHost[] {
   });
 }
 
-/** The results of all hosts, or the error that ended them, not the errors of those that waited for the failed one. */
+/** The results of all hosts. On failure, throws the root cause rather than another host's ERR_PEER_LOST. */
 export async function allDone<T>(jobs: readonly Promise<T>[]): Promise<T[]> {
   const settled = await Promise.allSettled(jobs);
   const errors = settled.flatMap((each) =>

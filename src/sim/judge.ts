@@ -1,5 +1,5 @@
-// Evaluates the model of a simulated run at several times of its training: by the program's own objective, at the
-// copies that an observer has taken. The hosts compute it after the run.
+// Evaluates the program's own objective on the model snapshots that an observer took during a simulated run. The hosts
+// compute it after the run.
 import { SystemError } from '../base/errors.ts';
 import type { HostRun } from './job-hosts.ts';
 import type { Observation } from './observer.ts';
@@ -8,7 +8,7 @@ import type { RunResult } from '../supervisor/host.ts';
 /** The objective of the global model at a moment of a run. */
 export type Judged = {
   readonly seconds: number;
-  /** Clocks finished by every worker, and by a worker on average. */
+  /** Minimum and mean, over all workers, of the number of finished clocks. */
   readonly clocks: number;
   readonly clocksMean: number;
   readonly objective: number;

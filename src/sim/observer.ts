@@ -1,9 +1,9 @@
-// Copies the model of a simulated run during its training: all rows of all tables from their owners, between two
+// Takes snapshots of the model during a simulated run: copies all rows of all tables from their owners, between two
 // events of virtual time. Nothing is computed, sent or traced for it, so observing a run does not change it.
 //
 //   host 0  own rows ─┐
-//   host 1  own rows ─┼─▶ Observation        every `stepMs`; each time there are too many, every second
-//   host 2  own rows ─┘                      one goes and steps are twice as long
+//   host 1  own rows ─┼─▶ Observation        every `stepMs`; when there are too many, every other
+//   host 2  own rows ─┘                      one is dropped and the step doubles
 import { assert } from '../base/assert.ts';
 import { limits } from '../base/limits.ts';
 import type { Arena } from '../memory/arena.ts';
@@ -16,7 +16,7 @@ export type Observation = {
   readonly clock: number;
   /** Mean number of clocks that workers have finished: some are ahead of others. */
   readonly clockMean: number;
-  /** Rows of each table, from the first to the last. */
+  /** All rows of each table, in order. */
   readonly tables: readonly Uint8Array[];
 };
 

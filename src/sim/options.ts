@@ -1,4 +1,4 @@
-// Options of a simulated cluster, texts with units, and the fault plan that they describe:
+// Parses the options of a simulated cluster, which are numbers with units, into a fault plan:
 //
 //   --latency 1ms  --jitter 200us  --bandwidth 1gbit  --loss 1%  --straggler 3x  --push 5ms
 //   --straggler transient:4clocks:50%  --straggler frozen:4clocks:50%
@@ -72,7 +72,7 @@ export type NetworkOptions = {
   readonly straggler?: string;
 };
 
-/** The workers of one host at a time, drawn at random, are frozen. */
+/** Stalls in which the workers of one random host at a time are frozen. */
 export type TransientStraggler = {
   /** Duration, in clocks of a host that is not frozen. */
   readonly clocks: number;

@@ -1,10 +1,10 @@
-// A thread of a simulated host: carries out one piece of work after the other. Each takes its cost in time, longer
-// while the host is slow, and pauses while it is frozen.
+// A thread of a simulated host: runs tasks one after the other. A task takes its cost in virtual time, takes longer
+// while the host is slow, and pauses while the host is frozen.
 import { assert } from '../base/assert.ts';
 import type { Slowdown } from './faults.ts';
 import type { VirtualTime } from './virtual-time.ts';
 
-/** Time when work of `costMs` that begins at `startMs` is finished. `slowdowns`: of one host, in order of time. */
+/** When work of `costMs` that starts at `startMs` finishes. `slowdowns`: the host's own, in time order. */
 export function finishMs(slowdowns: readonly Slowdown[], startMs: number, costMs: number): number {
   let nowMs = startMs;
   let leftMs = costMs;
@@ -29,7 +29,7 @@ export class Processor {
   #freeMs = 0;
   #ended = false;
 
-  /** `slowdowns` of its host, in the order of time. */
+  /** `slowdowns`: the slowdowns of this thread's host, in time order. */
   constructor(time: VirtualTime, slowdowns: readonly Slowdown[]) {
     this.#time = time;
     const ends = ({ untilMs, factor }: Slowdown) => untilMs < Infinity || factor < Infinity;

@@ -37,7 +37,7 @@ export type ReplayedHostOptions = Omit<Acting, 'keep'> & {
 type Worker = ReturnType<typeof dataParallelWorker> & { done: boolean };
 type Member = ReturnType<typeof openMemberOver>;
 
-/** Inputs and tickets that are carried out before the process handles other events. */
+/** Number of inputs and tickets that are replayed before yielding to the event loop. */
 const sliceSteps = 500;
 
 export class ReplayedHost {
@@ -85,7 +85,7 @@ export class ReplayedHost {
     return this.#workers.map(({ summary }) => summary(false));
   }
 
-  /** Describes for messages what the host is waiting for. */
+  /** Describes what the host is waiting for, for error messages. */
   describe(): string {
     const entry = this.#inputs.peek();
     const next = entry === undefined ? 'nothing' : `${entry.kind} ${entry.operand}`;
@@ -99,7 +99,7 @@ export class ReplayedHost {
     waiting.push(packet);
   }
 
-  /** Goes on for a while; returns false if it must wait for a packet. */
+  /** Replays up to `sliceSteps` steps. Returns false if it could not take any, as when it waits for a packet. */
   advance(): boolean {
     for (let step = 0; step < sliceSteps; step++) {
       const moved = this.#inputs.peek() === undefined ? this.#lastTickets() : this.#nextInput();
@@ -176,7 +176,7 @@ export class ReplayedHost {
       worker.done = done === true;
       if (worker.done || value?.kind === 'ready') break;
     }
-    // Taken at once: the worker goes on before the member handles its wants, and reuses their memory.
+    // Take the wants at once: the worker continues before the member handles them, and reuses their memory.
     this.#opened?.takeWants((want, from) => this.#wants[from]?.push(want));
   }
 

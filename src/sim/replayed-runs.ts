@@ -1,4 +1,4 @@
-// Replays recorded runs: runs with staleness in their recorded order; the others are deterministic anyway.
+// Replays recorded runs. Runs with staleness follow the recorded order; other runs are deterministic and simply rerun.
 import { SystemError } from '../base/errors.ts';
 import type { Sending } from '../runtime/plan.ts';
 import { diverged } from '../runtime/record/bytes.ts';
@@ -14,7 +14,7 @@ export type ReplayedRunOptions = {
   readonly threads: readonly number[];
   readonly sending: Sending;
   readonly signal: AbortSignal;
-  /** Number of the run, counted on all hosts together. */
+  /** Sequence number of the run, the same on all hosts. */
   readonly run: number;
 };
 

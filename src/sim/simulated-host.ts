@@ -1,7 +1,7 @@
-// A host of a simulated run: the real tables, workers, scheduler, program and member or relay of a
-// host, over a small memory of its own, driven by virtual time on one thread.
+// A host of a simulated run. It uses the real tables, workers, scheduler, program, and member or relay, over a small
+// memory of its own. Virtual time drives them all on one thread.
 //
-//   packets, pushes that end ──▶ pump: its part, then every actor that may go on, until all wait
+//   packets, finished pushes ──▶ pump: steps the member or relay, then every ready actor, until all wait
 import { fromFault, SystemError, toFault, type Fault } from '../base/errors.ts';
 import { takeAll } from '../base/steps.ts';
 import { Link } from '../mailbox/link.ts';
@@ -30,7 +30,7 @@ export type SimulatedHostOptions = Acting & {
   readonly request: RunRequest;
   readonly place: ClusterPlace;
   readonly memory: WebAssembly.Memory;
-  /** The host's memory with its data; by default a new one over `memory`. */
+  /** The arena that holds the host's data. Default: a new one over `memory`. */
   readonly arena?: Arena;
   readonly time: VirtualTime;
   readonly slowdowns: readonly Slowdown[];
@@ -120,7 +120,7 @@ export class SimulatedHost implements NetworkListener {
     this.#actors = [...this.#workers, ...(this.#scheduler ? [this.#scheduler] : [])];
   }
 
-  /** Starts the run over the host's place in the network. */
+  /** Starts the run on this host's endpoint of the network. */
   start(network: VirtualHost): void {
     const { cluster } = this.plan;
     if (cluster !== undefined) this.#join(network, cluster);
@@ -133,7 +133,7 @@ export class SimulatedHost implements NetworkListener {
     );
     this.#link = link;
     this.#guarded(() => {
-      // An exchange takes no time of simulated threads, so every clock is reported at once.
+      // An exchange costs simulated threads no time, so every clock is reported at once.
       const tuning = { strideMs: 0, ...this.#options.tuning };
       const part = openPart(this.#stage, cluster, network, tuning);
       this.#part = part;
@@ -201,7 +201,7 @@ export class SimulatedHost implements NetworkListener {
     return this.#part?.tableBytes ?? [];
   }
 
-  /** Data that its member keeps until other hosts have it. */
+  /** Counts of the data that the member retains until other hosts have it. */
   get kept(): { readonly batches: number; readonly heldParts: number } {
     return this.#part?.kept ?? { batches: 0, heldParts: 0 };
   }
@@ -237,7 +237,7 @@ export class SimulatedHost implements NetworkListener {
     }
   }
 
-  /** Lets all actors go on until each waits for time or for other hosts. */
+  /** Runs all actors until each waits for virtual time or for other hosts. */
   #pump(): void {
     this.#again = true;
     if (this.#pumping || this.#ended) return;

@@ -50,12 +50,12 @@ export type SimulatedRunOptions = Cluster & {
   onEvent(event: Event, nowMs: number): void;
 };
 
-/** Events that are carried out before the process handles others: this takes some tens of milliseconds. */
+/** Events per slice, before yielding to the event loop. A slice takes some tens of milliseconds. */
 const sliceEvents = 2000;
-/** Most events of a run: only a livelock has more. */
+/** Maximum events per run: only a livelock has more. */
 const eventsMax = 2_000_000_000;
 const pushesMeasured = 2000;
-/** Clocks for which stragglers are drawn in scheduled runs, whose length is not known beforehand. */
+/** Assumed length of a scheduled run when stragglers are drawn: its real length is not known beforehand. */
 const scheduledClocks = 10_000;
 
 /** Measures the real duration of the program's first pushes. */
@@ -72,7 +72,7 @@ function measured(program: AnyProgram, pushesMs: number[]): AnyProgram {
   };
 }
 
-/** Stalls for the longest possible run, the same ones for every policy. */
+/** Draws stalls that cover the longest possible run. They are the same for every consistency policy. */
 function stallsOf(options: SimulatedRunOptions, runs: readonly HostRun[]): readonly Slowdown[] {
   const { transient, pushMs, threads, seed } = options;
   const [one] = runs;

@@ -1,7 +1,7 @@
 // A log of a simulation with a line for each event: virtual µs, event, details. All lines go into a hash, so that
 // two runs of one seed can be compared; only the last ones are kept, for error reports.
 
-/** FNV-1a over UTF-16 code units, two lanes that start apart: 64 bits, printed as 16 digits. */
+/** FNV-1a over UTF-16 code units, in two 32-bit lanes with different seeds: 64 bits, printed as 16 digits. */
 const laneSeeds = [0x811c9dc5, 0x2f0b4a37] as const;
 const prime = 0x01000193;
 

@@ -1,5 +1,5 @@
-// One life of a simulated host, from its start to its end or crash: a session for each peer, driven by frames, by
-// the host's clock, and by its code. After a crash nothing of it is kept.
+// One incarnation of a simulated host, from its start to its end or crash. It has a session for each peer, driven by
+// frames, by the host's clock, and by the host's code. No state survives a crash.
 import { assert } from '../base/assert.ts';
 import { frameBytes, type Frame } from '../transport/frame.ts';
 import type { LinkStatistics, Network, NetworkListener } from '../transport/network.ts';
@@ -44,7 +44,7 @@ type Peer = {
   readonly statistics: { -readonly [K in keyof LinkStatistics]: LinkStatistics[K] };
 };
 
-/** Incarnation of every host's first life, which the others know from the rendezvous. */
+/** Number of every host's first incarnation, which its peers know from the rendezvous. */
 const firstIncarnation = 1;
 const ended: ReadonlySet<string> = new Set(['left', 'lost', 'closed']);
 
@@ -126,7 +126,7 @@ export class VirtualHost implements Network {
     return this.#of(rank).session.phase;
   }
 
-  /** True if frames to `rank` are under way, or this host will soon notice that `rank` is gone. */
+  /** True if frames to `rank` are in flight, or this host will soon notice that `rank` is gone. */
   isRestless(rank: number): boolean {
     const { phase, heldBytes } = this.#of(rank).session;
     if (ended.has(phase)) return false;
@@ -135,7 +135,7 @@ export class VirtualHost implements Network {
     );
   }
 
-  /** Ends this life. The network handles the other effects of a crash. */
+  /** Ends this incarnation. The network handles the other effects of a crash. */
   end(): void {
     this.#alive = false;
   }
@@ -174,7 +174,7 @@ export class VirtualHost implements Network {
     this.#step(peer, { kind: 'connected' });
   }
 
-  /** Moves the session to another connection, or to none. */
+  /** Detaches the session from its current connection, and closes that connection. */
   #leave(peer: Peer): void {
     const { connection } = peer;
     if (connection === undefined) return;
@@ -201,7 +201,7 @@ export class VirtualHost implements Network {
     this.#step(peer, { kind: 'disconnected', why: 'it broke' });
   }
 
-  /** Handles an input and all that follows from it, in order, including calls by listeners. */
+  /** Steps a session and handles its outputs in order. Outputs of reentrant calls from listeners are queued. */
   #step(peer: Peer, input: SessionInput): void {
     const outputs = peer.session.step(input, this.clock.nowMs());
     for (const output of outputs) this.#outputs.push({ peer, output });
@@ -243,7 +243,9 @@ export class VirtualHost implements Network {
     }
   }
 
-  /** The listener may read the payload only during its call: afterwards it is overwritten, so that tests notice. */
+  /**
+   * The payload is valid only during the listener's call. It is overwritten afterwards, so that tests catch later use.
+   */
   #deliver(peer: Peer, output: Extract<SessionOutput, { kind: 'deliver' }>): void {
     const { header, payload } = output.packet;
     const lent = payload.slice();

@@ -26,7 +26,7 @@ export type VirtualNetworkOptions = {
   readonly tickMs?: number;
   /** Time after which unanswered attempts to connect fail. */
   readonly connectTimeoutMs?: number;
-  /** Called when a host crashes by the plan, and when it is to start again: then `open` it. */
+  /** Called when the plan crashes a host, and when the host is due to restart. `onRestart` should `open` it. */
   readonly onCrash?: (rank: number) => void;
   readonly onRestart?: (rank: number) => void;
   readonly createSession?: CreateSession;
@@ -98,7 +98,7 @@ export function openVirtualNetwork(options: VirtualNetworkOptions): VirtualNetwo
   return network;
 }
 
-/** True if events for this host are to come, or it has yet to notice that others are gone. */
+/** True if events for this host are pending, or it has not yet noticed that a peer is gone. */
 function isRestless(host: VirtualHost, hosts: readonly (VirtualHost | undefined)[]): boolean {
   return hosts.some((peer, rank) => {
     if (rank === host.rank) return false;

@@ -10,7 +10,7 @@ import { SystemError } from '../base/errors.ts';
 /** Rate of a host's clock: hostMs = offsetMs + (1 + drift) · virtual ms. */
 export type ClockSkew = { readonly offsetMs: number; readonly drift: number };
 
-/** Time as one host measures it. Durations are in the host's ms, which its drift makes longer. */
+/** Time as one host measures it. Durations are in the host's ms, which drift from virtual ms. */
 export type HostClock = {
   nowMs(): number;
   /** The virtual time at which this clock shows `hostMs`. */
@@ -29,12 +29,12 @@ type Entry = {
 };
 
 export type VirtualTimeOptions = {
-  /** Most events of a run: one with more is a livelock. */
+  /** Maximum events per run: more are treated as a livelock. */
   readonly eventsMax?: number;
 };
 
 const defaultEventsMax = 10_000_000;
-/** Events that describe a livelock in its error. */
+/** Number of recent events that the livelock error lists. */
 const namedEvents = 12;
 
 function before(a: Entry, b: Entry): boolean {
@@ -65,7 +65,7 @@ export class VirtualTime {
     return this.#done;
   }
 
-  /** True if only background events are left that change nothing. */
+  /** True if no foreground event is left and no watcher expects one. */
   get idle(): boolean {
     return this.#foreground === 0 && !this.#watches.some((restless) => restless());
   }
@@ -116,7 +116,7 @@ export class VirtualTime {
     return this.#done - first;
   }
 
-  /** Runs while `wanted`, which is called before each event, and until `idle`. */
+  /** Runs until `idle`, or until `wanted` returns false. `wanted` is called before each event. */
   runWhile(wanted: () => boolean): number {
     const first = this.#done;
     while (!this.idle && this.#top() && wanted()) this.#step();

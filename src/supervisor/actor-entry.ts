@@ -7,7 +7,7 @@ import type { Filing, Kept } from '../program/passes.ts';
 import type { Boot } from '../runtime/actor.ts';
 import type { Metering, ThreadMeter } from '../runtime/meter/thread-meter.ts';
 
-/** Sent beside the answers of comlink, because the thread is busy during a run. */
+/** Posted directly rather than as a comlink reply, because the thread is busy during a run. */
 export type KeptMessage = { readonly kept: Kept } | { readonly filing: Filing };
 
 /** The first message of the supervisor. */
@@ -19,10 +19,10 @@ export type SentBoot = Omit<Boot, 'meter' | 'keep' | 'file'> & {
 /** Serves an actor on its thread. `keep` saves the code that V8 has compiled: see compiled.ts. */
 export type ServeThread = (keep?: () => void) => void;
 
-/** Number of runs after which compiled code is saved: a job may have a few, each with code of its own. */
+/** Compiled code is saved after each of this many first runs: a job may have several runs that use different code. */
 const keptRuns = 4;
 
-/** The actor, with a call of `keep` after each of its first runs. */
+/** Wraps the actor so that `keep` is called after each of its first runs. */
 function keeping(actor: object, keep: () => void): object {
   if (!('run' in actor)) return actor;
   const { run } = actor as { run(...its: unknown[]): Promise<unknown> };
@@ -46,7 +46,7 @@ export function serveActor(make: (boot: Boot) => object, keep?: () => void): voi
       keep: (kept) => tell({ kept }),
       file: (filing) => tell({ filing }),
     });
-    // One worker is enough, since all run the same code.
+    // Only the first worker saves compiled code, since all workers run the same code.
     const keeps = keep !== undefined && !(boot.name.startsWith('worker') && boot.thread > 0);
     expose(keeps ? keeping(actor, keep) : actor, nodeEndpoint(port));
   };
@@ -56,7 +56,7 @@ export function serveActor(make: (boot: Boot) => object, keep?: () => void): voi
   });
 }
 
-/** Calls that arrive while the thread loads its meter are handled after that. */
+/** Loads the meter, then serves. Calls that arrive in the meantime are buffered and replayed. */
 async function withMeter(
   port: MessagePort,
   metering: Metering,

@@ -1,5 +1,5 @@
-// The supervisor's handle of one actor: its thread, its control port, and its end. Every call to the thread settles
-// in any case: with its answer, or with a fault.
+// The supervisor's handle for one actor: owns its thread and control port, and notices when the thread ends. Every call
+// to the thread settles, with either its answer or a fault.
 import type { Worker as Thread } from 'node:worker_threads';
 import { wrap } from 'comlink';
 import nodeEndpoint from 'comlink/dist/esm/node-adapter.mjs';
@@ -28,7 +28,7 @@ export class ActorHandle<Summary, A extends Actor<Summary> = Actor<Summary>> {
   /** Writes and reads parts of states for its run. */
   onFiling: ((filing: Filing) => void) | undefined;
 
-  /** `clock` returns the current clock of the actor, for the message when it ends. */
+  /** `clock` returns the actor's current clock, for the error message if its thread ends. */
   constructor(thread: Thread, boot: SentBoot, clock: () => number) {
     this.name = boot.name;
     this.index = boot.thread;
@@ -77,7 +77,7 @@ export class ActorHandle<Summary, A extends Actor<Summary> = Actor<Summary>> {
     });
   }
 
-  /** The thread's number in Node. */
+  /** Node's id of the thread. */
   get threadId(): number {
     return this.#thread.threadId;
   }

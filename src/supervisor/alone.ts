@@ -22,7 +22,7 @@ import { resultOf, type RunResult } from './run-result.ts';
 import { openControl, type Control } from '../tables/control.ts';
 import { openLock } from '../tables/lock.ts';
 
-/** The surroundings of an actor, on a thread or in a simulation. */
+/** The environment of an actor, on a thread or in a simulation. */
 export type Acting = {
   readonly program: AnyProgram;
   readonly module: WebAssembly.Module;
@@ -44,7 +44,7 @@ export function resetRings(arena: Arena): void {
   }
 }
 
-/** Opens the surroundings of an actor in a simulated host; `report` receives its messages to the supervisor. */
+/** Opens the stage of an actor that has no thread of its own. Its events go to `options.onEvent`. */
 export function openStage(
   options: Acting,
   host: Pick<Stage, 'arena' | 'control' | 'plan' | 'nowMs'>,
@@ -79,8 +79,8 @@ type AloneOptions = Acting & {
 };
 
 /**
- * True if the actors can go on. `until` may move a part of a long message, and so let another actor move the next
- * part: then it is asked again.
+ * True if some actor can continue. Calling `until` may transfer part of a long message, which lets another actor
+ * transfer the next part, so it is retried as long as there is progress.
  */
 function goesOn(step: Step, { tick }: Control): boolean {
   if (step.kind !== 'wait') return true;
@@ -92,8 +92,8 @@ function goesOn(step: Step, { tick }: Control): boolean {
 }
 
 /**
- * Runs a program to its end, and yields after every round. The host is reset at the call, before the first round:
- * requests to end the run early count from then on, also while it is planned.
+ * Runs a program to its end, and yields after every round. The host is reset at once, not in the first round, so that a
+ * request to end early counts even if it arrives during planning.
  */
 export function takeTurns(options: AloneOptions): Generator<void, RunResult> {
   const { arena, threads } = options;

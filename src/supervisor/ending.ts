@@ -1,5 +1,5 @@
-// Requests for an early result of a training: at a deadline, or before a scheduler's time limit. Of all the runs of
-// a job, only one that trains can give it.
+// Handles requests to end a training early with a result: at a deadline, or before a batch scheduler's time limit. Only
+// a run that trains can give such a result, not the job's other runs.
 import { limits } from '../base/limits.ts';
 import { earlyEndOf, earlyEnds, type EarlyEnd } from '../base/signals.ts';
 import type { AnyProgram } from '../program/program.ts';
@@ -11,7 +11,7 @@ export class Ending {
   /** Name of the current run's program, and whether it can end early. */
   #current = { name: '', canEnd: false, trains: false };
   #running = false;
-  /** A run that could have ended early has ended: later ones only evaluate and save. */
+  /** True once a run that can end early has finished: later runs only evaluate and save. */
   #hasResult = false;
   #by: EarlyEnd | undefined;
   #asked: EarlyEnd | undefined;
@@ -29,16 +29,16 @@ export class Ending {
     this.#running = true;
     const asked = this.#asked;
     if (asked === undefined || !canEnd) return;
-    // The request may have come while the run was saved.
+    // The request may have arrived while the run was paused for a checkpoint.
     if (request.goesOn === true) this.#control.askEnd(earlyEnds[asked]);
-    // Or it has ended an earlier run on the way to the model, as in a search for the number of clusters.
+    // Or it ended an earlier run before there was a model, as in a search for the number of clusters.
     else if (!this.#hasModel) {
       const end = () => this.#control.askEnd(earlyEnds[asked]);
       this.#late = setTimeout(end, limits.lastRunMs).unref();
     }
   }
 
-  /** Records the end of a run. `whole`: it has a result. */
+  /** Records the end of a run. `whole`: the run produced a result. */
   end(whole: boolean): void {
     this.#running = false;
     clearTimeout(this.#late);
@@ -59,7 +59,7 @@ export class Ending {
     return undefined;
   }
 
-  /** The job has its model: later runs try it, and need all of their passes. */
+  /** Notes that the job has its model. Later runs evaluate it, and must not be cut short. */
   arrived(): void {
     this.#hasModel = true;
   }

@@ -1,10 +1,10 @@
-// Single tasks that workers carry out between runs, so that no other threads have to start for them: a queue of
-// tasks, and a queue of idle workers.
+// Runs one-off tasks on the workers between runs, so that no extra threads have to start. Matches a queue of tasks with
+// a queue of idle workers.
 import type { Helper, Outcome } from '../runtime/actor.ts';
 
 export type Errands = {
   readonly threads: number;
-  /** Queues a task. Never rejects: the end of its thread is a fault, too. */
+  /** Queues a task. Never rejects: if its thread ends, the outcome is a fault. */
   run(task: unknown): Promise<Outcome<unknown>>;
   /** Number of tasks without an answer yet, whether or not anyone waits for it. */
   pending(): number;
@@ -23,7 +23,7 @@ export function openErrands(workers: readonly HelperHandle[]): Errands {
     if (next) next(worker);
     else idle.push(worker);
   };
-  // The first idle worker begins; one that cannot start reports that to the first task that it gets.
+  // Workers take tasks as soon as they are ready. One that fails to start reports the fault to its first task.
   for (const worker of workers) void worker.call((actor) => actor.ready()).then(() => free(worker));
   let pending = 0;
   return {

@@ -1,6 +1,6 @@
-// The supervisor of a host process: owns the shared memory, spawns the actors, starts and stops runs, and turns
-// every end of an actor into one result or one error. It lives on the main thread, never computes and never blocks:
-// its only loop is a timer that reads shared words.
+// The supervisor of a host process: owns the shared memory, spawns the actors, starts and stops runs, and turns every
+// way an actor can end into one result or one error. It runs on the main thread, and never computes or blocks: its only
+// loop is a timer that polls shared memory.
 //
 //   host ── run(plan) ──▶ every actor (comlink)         one answer each, or the thread's end
 //   host ◀── events ring ── actor                       progress and log lines, every tickMs
@@ -76,13 +76,13 @@ export type HostOptions = {
 export type RunHooks = {
   onEvent?(event: Event, thread: number): void;
   readonly signal?: AbortSignal;
-  /** Receives states of the run, as often as its request says. */
+  /** Receives snapshots of the run's state, as often as the request asks for them. */
   onKept?(kept: Kept): void;
   /** Writes or reads parts of a state; the run waits for it. */
   onFiling?(filing: Filing): Promise<void>;
   /**
-   * Computes the program's objective for the table values at the places in `tables`; dense tables are in the order of
-   * the plan. All hosts compute it together; simulations call it after the run.
+   * Computes the program's objective from the table values at the addresses in `tables`; dense tables are in the order
+   * of the plan. All hosts compute it together; simulations call it after the run.
    */
   objective?(tables: RunPlan['tables']): Promise<number>;
 };
@@ -113,7 +113,7 @@ const tickMs = 25;
 
 type MailboxHandle = ActorHandle<MailboxSummary, MailboxActor>;
 type WorkerHandle = ActorHandle<WorkerSummary, WorkerActor>;
-/** An actor, as the watchdog and messages know it. */
+/** Identifies an actor for the watchdog and in messages. */
 type Seat = { readonly index: number; readonly name: string; readonly threadId: number };
 type Watching = {
   fail(fault: Fault): void;
@@ -124,7 +124,7 @@ type Watching = {
 };
 type AnyHandle = WorkerHandle | ActorHandle<SchedulerSummary> | MailboxHandle;
 
-/** Only for users' programs: a user cannot look up lines of the library. */
+/** The source location at which a thread is stuck. Empty for built-in programs, whose lines users cannot look up. */
 async function placeOf(threadId: number, source: ProgramSource): Promise<string> {
   if ('builtIn' in source) return '';
   const { stackOf } = await import('./thread-stack.ts');
@@ -136,7 +136,7 @@ export class Host {
   readonly kernels: Kernels;
   readonly module: WebAssembly.Module;
   readonly variant: KernelVariant;
-  /** It can write and read files of states while a run waits. */
+  /** This host can write and read state files while a run waits. */
   readonly files = true;
   readonly threads: number;
   /** Number of threads that may read files into its memory at once. */
@@ -157,7 +157,7 @@ export class Host {
   #runs = 0;
   #running = false;
   #broken = false;
-  /** The reason why its run failed, for the other hosts. */
+  /** Why this host's run failed. It is reported to the other hosts. */
   #fault: Fault | undefined;
   readonly #ending: Ending;
   /** Present if the host is watched. */
@@ -186,7 +186,7 @@ export class Host {
     this.#pushTimeoutMs = options.pushTimeoutMs ?? limits.pushTimeoutMs;
   }
 
-  /** Spawns the workers now: useful while something else, like reading, takes time. */
+  /** Spawns the workers early, so that their start overlaps with slow work such as reading. */
   wake(): void {
     this.errands();
   }
@@ -207,8 +207,8 @@ export class Host {
   }
 
   /**
-   * Joins the other hosts of a job: from then on, runs are common to all of them. @throws ERR_PEER_LOST naming the
-   * ranks that did not join; ERR_CONFIG when this host is refused
+   * Joins the other hosts of a job: from then on, they take part in every run together.
+   * @throws ERR_PEER_LOST naming the ranks that did not join; ERR_CONFIG when this host is refused
    */
   async join(mesh: JoinOptions, sending: Sending, watch: JoinWatch): Promise<World> {
     const mailbox: MailboxHandle = this.#spawn('mailbox', this.threads + 1);
@@ -235,8 +235,8 @@ export class Host {
   }
 
   /**
-   * Calls `tell` with the state of the host from now on, until the returned function is called: for a job that has ended
-   * well, with a last state. `beganMs`: time when its job began.
+   * Calls `tell` with the host's status periodically, until the returned function is called. That function sends a
+   * final status if the job succeeded. `beganMs`: start time of the job.
    */
   report(beganMs: number, tell: (status: HostStatus) => void): (isWell: boolean) => Promise<void> {
     const reporter = new Reporter({
@@ -335,19 +335,19 @@ export class Host {
   }
 
   /**
-   * Asks for the result that the run has at the end of its pass. On several hosts, rank 0 is asked. @returns the
-   * reason why there will be none; undefined if there will be one
+   * Asks the run to end with a result after its current pass. On several hosts, call it on rank 0.
+   * @returns the reason why there will be no result; undefined if there will be one
    */
   endEarly(by: EarlyEnd): string | undefined {
     return this.#ending.ask(by);
   }
 
-  /** The job has its model: a request to end early no longer counts for later runs. */
+  /** Notes that the job has its model: a request to end early does not apply to later runs. */
   arrived(): void {
     this.#ending.arrived();
   }
 
-  /** Asks for the state of the run after its pass, where states are kept. */
+  /** Asks for a snapshot after the current pass, if the run saves its state. */
   keepState(): void {
     this.#control.askState();
   }
@@ -478,7 +478,7 @@ export class Host {
     const watchdog = new Watchdog(this.#pushTimeoutMs);
     let stoppedAtMs: number | undefined;
     let isStuck = false;
-    /** Beginnings of texts that are longer than a message, by actor. */
+    /** The incomplete log line of each actor: a long line arrives in several messages. */
     const begun = seats.map(() => '');
     const drain = () => {
       events.forEach((ring, i) => {
@@ -535,7 +535,7 @@ export class Host {
     return [...this.#workers, ...others];
   }
 
-  /** Frees all memory for another job. Threads stay, but let the process end. Returns false if the host cannot go on. */
+  /** Frees all memory for the next job. Threads are kept but unref'd. Returns false if the host cannot be reused. */
   rest(): boolean {
     if (this.#broken || this.#running || this.#mailbox !== undefined) return false;
     // A failed load leaves parsers behind that are still writing.
@@ -545,12 +545,12 @@ export class Host {
     return true;
   }
 
-  /** From now on its threads keep the process alive again. */
+  /** Undoes `rest`: the threads keep the process alive again. */
   resume(): void {
     for (const handle of this.#handles) handle.hold(true);
   }
 
-  /** Ends all threads, exactly once. With a `fault` of its job, the other hosts report this host as lost for that fault. */
+  /** Ends all threads, exactly once. With `fault`, the other hosts report this host as lost and give that reason. */
   async close(fault?: Fault): Promise<void> {
     if (this.#running) {
       const message = 'the host was closed in the middle of a run';

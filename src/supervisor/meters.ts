@@ -21,7 +21,7 @@ function openParty(): Party {
   return { channel: `perpetuum ${process.pid} ${parties}`, opened: new SharedArrayBuffer(4) };
 }
 
-/** Asks all threads of a party for their profiles; one that does not answer in time gets none. */
+/** Asks all threads of a party for their profiles. A thread that does not answer in time is left out. */
 function ask({ channel, opened }: Party): Promise<readonly ThreadProfile[]> {
   const count = Atomics.load(new Int32Array(opened), 0);
   const profiles: ThreadProfile[] = [];
@@ -66,7 +66,7 @@ export class Meters {
     return { ...this.#of(thread), ...this.#party };
   }
 
-  /** Meters for threads that only read; call `end` before they end. */
+  /** Meters for loader threads. Call `end` before those threads exit. */
   loaders(): { readonly metering: Metering; end(): Promise<void> } {
     const party = openParty();
     return {

@@ -1,6 +1,6 @@
-// Reports the state of a watched host a few times a second: combines the notes of its threads
-// (src/runtime/gauge.ts), the mailbox's facts about other hosts, and the results of earlier runs of the same job.
-// It exists only while the host is watched.
+// Reports the status of a watched host a few times a second. Combines the gauges of its threads (src/runtime/gauge.ts),
+// the mailbox's view of other hosts, and the totals of earlier runs of the same job. It exists only while the host is
+// watched.
 import { limits } from '../base/limits.ts';
 import type { MailboxReport } from '../mailbox/actor.ts';
 import type { Arena } from '../memory/arena.ts';
@@ -37,7 +37,7 @@ type Run = {
   readonly counts: boolean;
 };
 
-/** Values that stay visible during an evaluation, and after the end. */
+/** Last values of a counted run. They are still reported during an evaluation, and after the end. */
 type Standstill = Pick<HostStatus, 'program' | 'stalenessBound' | 'hostClocks' | 'staleness'> & {
   /** Clocks by thread. */
   readonly clocks: readonly number[];
@@ -61,7 +61,9 @@ export class Reporter {
   #links: MailboxReport['links'] = [];
   #standing: MailboxReport['standing'];
   #toldMs = -Infinity;
-  /** True while the mailbox has not answered. A report waits for the answer, so that all its facts are equally new. */
+  /**
+   * True while the mailbox has not answered. A report waits for the answer, so that all its values are equally fresh.
+   */
   #asks = false;
 
   constructor(options: ReporterOptions) {
@@ -75,7 +77,7 @@ export class Reporter {
     }));
   }
 
-  /** Adds room for the notes of threads to the plan of a new run. */
+  /** Allocates the threads' gauges, and adds them to the plan of a new run. */
   begin(plan: RunPlan, program: string, isLocal: boolean): RunPlan {
     const gaugesAt = allocateGauges(this.#options.arena, this.#options.threads + 1);
     this.#run = { plan, gaugesAt, program, counts: !isLocal };

@@ -1,5 +1,5 @@
-// Runs on several hosts that rest to be saved (runtime/keeping/between-passes.ts): the hosts bring their parts of the
-// state to rank 0, or write those of a large one to files, and the run goes on.
+// Checkpoints runs on several hosts that must pause to be saved ("rest": runtime/keeping/between-passes.ts). The hosts
+// send their parts of the state to rank 0, or write them to files if the state is large. Then the run continues.
 //
 //   passes ─▶ │ parts to rank 0 │ ─▶ passes ─▶ │ parts to rank 0 │ ─▶ …
 import { together, type Talk } from '../base/together.ts';
@@ -15,19 +15,19 @@ import { joined } from './run-result.ts';
 
 type KeptParts = Kept['parts'];
 
-/** The part of a saved state that a host goes on with. On another number of hosts: the part of an earlier host. */
+/** The parts of a saved state that host `rank` resumes from. If the number of hosts has changed, see `namesFor`. */
 export function shareOf(kept: Kept, rank: number): Kept {
   const names = namesFor(kept.parts, kept, rank);
   const parts = [...names].map(([name, own]) => [name, kept.parts[own]!] as const);
   return { ...kept, parts: Object.fromEntries(parts) };
 }
 
-/** A state whose files were read, for a host that reads none while it runs. */
+/** Merges the contents of a state's files into it, for a host that cannot read files during a run. */
 export function withFiles({ filed: _, ...kept }: Kept, read: KeptParts): Kept {
   return { ...kept, parts: { ...kept.parts, ...joinPieces(read) } };
 }
 
-/** The parts of a run's state on this host, by their names in the state; all hosts have the same in shared ones. */
+/** The parts that this host contributes, under their names in the saved state. Only rank 0 contributes shared parts. */
 function heldHere(parts: Parts, places: Places, rank: number): readonly HeldBytes[] {
   return Object.entries(parts).flatMap(([name, bytes]) => {
     const { kind, at, from, whole } = places.get(name)!;
@@ -39,7 +39,7 @@ function heldHere(parts: Parts, places: Places, rank: number): readonly HeldByte
 
 type Head = Omit<HeldBytes, 'at'>;
 
-/** The parts of all hosts, on rank 0; others get nothing. `heads`: what each host has. */
+/** Gathers the parts of all hosts on rank 0; other ranks get nothing. `heads` lists each host's parts. */
 async function bringTogether(
   { talk, rank }: { readonly talk: Talk; readonly rank: number },
   held: readonly HeldBytes[],
@@ -59,7 +59,7 @@ async function bringTogether(
   return whole;
 }
 
-/** Runs a program to its end, however often it rests. */
+/** Runs a program to its end, saving and restarting it at every rest. */
 export async function runWithRests(
   { host, world }: { readonly host: JobHost; readonly world: World },
   program: AnyProgram,

@@ -9,7 +9,7 @@ export type Summary = WorkerSummary | SchedulerSummary | MailboxSummary;
 export type RunResult = {
   readonly plan: RunPlan;
   readonly clocks: number;
-  /** Number of reads by staleness; empty for a scheduled program, which has none. */
+  /** Histogram of reads by lag; empty for a scheduled program, which has no stale reads. */
   readonly stalenessHistogram: readonly number[];
   /** The run has ended so that its state can be saved; a new run continues it. Only rank 0 knows. */
   readonly rests?: boolean;
@@ -19,12 +19,12 @@ export type RunResult = {
   readonly tableBytes: readonly number[];
 };
 
-/** Adds two lists, place by place. */
+/** Adds two lists element-wise. */
 function addLists(a: readonly number[], b: readonly number[]): readonly number[] {
   return Array.from({ length: Math.max(a.length, b.length) }, (_, i) => (a[i] ?? 0) + (b[i] ?? 0));
 }
 
-/** Joins the results of a run that has rested and of the run that continued it. */
+/** Combines the results of the runs before and after a rest. */
 export function joined(before: RunResult | undefined, last: RunResult): RunResult {
   if (before === undefined) return last;
   const { stalenessHistogram, tableBytes } = before;

@@ -13,7 +13,7 @@ import { errandsHere } from './own-errands.ts';
 import { unhurried } from './unhurried.ts';
 import { loadUserKernels } from './user-kernels.ts';
 
-/** `options`: as for a host with threads; its programs are built in. `memory`: all of it belongs to the host. */
+/** Takes the same options as a host with threads, and runs only built-in programs. The host owns all of `memory`. */
 export function openSmallHost(
   { threads, variant }: HostOptions,
   memory = createMemory(limits.memoryBytes),

@@ -3,7 +3,7 @@ import type { HostStatus } from '../program/events.ts';
 import { ledgerTable } from '../runtime/plan.ts';
 import type { TablePlan } from '../tables/table.ts';
 
-/** Most rows whose updates are counted; beyond that, rows with a single update are dropped. */
+/** Maximum number of rows whose updates are counted; beyond that, rows with a single update are dropped. */
 const countedRows = 4096;
 const hotRows = 8;
 
@@ -20,7 +20,7 @@ export class TableCounts {
   /** Tables of the current run, by number. */
   #tables: readonly TablePlan[] = [];
 
-  /** `tables` grow when a program creates some. */
+  /** Starts a run. `tables` grows if the program creates tables. */
   begin(tables: readonly TablePlan[]): void {
     this.#tables = tables;
     for (const counts of this.#byName.values()) {

@@ -2,7 +2,7 @@
 import { SystemError, toFault, type Fault } from '../base/errors.ts';
 import { limitRemedy } from '../base/system-limits.ts';
 
-/** A thread that the system has refused. */
+/** The fault for a thread that the operating system refused to start. */
 function refused(message: string, name: string): Fault {
   const remedy = limitRemedy(message) ?? 'use fewer threads';
   return { code: 'ERR_LIMIT', message: `${name} cannot start (${message})\n${remedy}` };

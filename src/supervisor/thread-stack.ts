@@ -1,7 +1,7 @@
-// Finds the place where a thread computes without end. V8's debugger stops the thread, which cannot answer.
+// Finds where a thread is stuck in an endless loop. The thread cannot answer, so V8's debugger pauses it.
 import { Session } from 'node:inspector';
 
-/** A busy machine may take some time to stop a thread. */
+/** Timeout for pausing the thread: a busy machine may be slow to do so. */
 const patienceMs = 2000;
 
 type Paused = {
@@ -34,7 +34,7 @@ export function stackOf(threadId: number): Promise<string> {
   return new Promise((resolve) => {
     const end = (stack: string) => {
       clearTimeout(timer);
-      // A thread that is still stopped could not be ended.
+      // Disabling the debugger resumes the thread: a paused thread cannot be terminated.
       if (sessionId !== undefined) ask('Debugger.disable');
       session.post('NodeWorker.disable');
       session.disconnect();
@@ -43,7 +43,7 @@ export function stackOf(threadId: number): Promise<string> {
     const timer = setTimeout(end, patienceMs, '');
     session.connect();
     session.on('NodeWorker.attachedToWorker', ({ params }) => {
-      // Its `workerId` only counts the threads of this session.
+      // Matched by title: `workerId` is a counter within this session, not the thread's id.
       if (!params.workerInfo.title.startsWith(`[worker ${threadId}]`)) return;
       sessionId = params.sessionId;
       ask('Debugger.enable');

@@ -12,7 +12,7 @@ export function startThread(role: Role, options: WorkerOptions = {}): Thread {
   return new Thread(entry, { ...how, ...options, stdout: false, stderr: false });
 }
 
-/** Keeps the thread of a worker that will be spawned later. It does not keep the process alive. */
+/** Keeps a pre-started thread for the next worker that is spawned. It does not keep the process alive. */
 export function keepThread(worker: Thread): void {
   kept = worker;
   const lost = () => {

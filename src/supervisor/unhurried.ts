@@ -1,9 +1,9 @@
-// Long work on a thread that answers others, in steps: signals, deadlines and messages are handled in between.
+// Runs long work in steps without blocking the event loop: signals, deadlines and messages are handled in between.
 import { setImmediate } from 'node:timers/promises';
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
 
-/** Takes all steps; other work of the thread waits at most `limits.turnMs` and one step. */
+/** Runs all steps. The event loop is blocked for at most `limits.turnMs` plus one step. */
 export async function unhurried<T>(
   steps: Iterator<void, T>,
   signal: AbortSignal | undefined,

@@ -1,5 +1,5 @@
-// Loads a user's own kernel module: compiled off the main thread, and made one that several threads can instantiate
-// over one memory.
+// Loads a user's own kernel module: compiles it off the main thread, and rewrites it so that several threads can
+// instantiate it over one memory.
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
@@ -7,7 +7,7 @@ import { SystemError } from '../base/errors.ts';
 import { userConstants } from '../memory/layout.ts';
 import { withKeptCode } from '../wasm/kept-code.ts';
 
-/** Beginning of the URL of a module inside a model; base64 follows. */
+/** URL prefix of a module that is embedded in a model; base64 follows. */
 export const inModel = 'data:application/wasm;base64,';
 
 type How = {
@@ -18,8 +18,8 @@ type How = {
 };
 
 /**
- * The module of `file` in a form that works over the shared memory, whatever has compiled it. @throws ERR_CONFIG with
- * the reason if it is no module, or threads cannot share it
+ * Rewrites the module of `file`, from any compiler, so that it works over the shared memory.
+ * @throws ERR_CONFIG with the reason if it is not a valid module, or threads cannot share it
  */
 export async function adoptKernels(bytes: Uint8Array, file: string): Promise<Uint8Array> {
   const refuse = (problem: string, cause: unknown) =>

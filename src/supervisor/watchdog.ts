@@ -1,9 +1,9 @@
-// The watchdog: finds an actor that computes without end. Pure; the supervisor passes it the actors' published
+// The watchdog: detects an actor that is stuck in a computation. Pure; the supervisor passes it the actors' published
 // states and the time.
 //
-//   An actor counts every change of its activity. A count that stands still while it starts,
-//   pushes, schedules or folds, for longer than the limit, is an endless loop (or a kernel that
-//   should have been cut into pieces). Waiting is no sign of it: the awaited thread is stuck.
+// An actor increments a counter at every change of its activity. If the counter stalls for longer than the limit while
+// the actor starts, pushes, schedules or folds, it is in an endless loop (or in a kernel that should have been split
+// up). A waiting actor is never blamed: the thread that it waits for is the stuck one.
 import type { Activity } from '../tables/control.ts';
 
 export type Sighting = { readonly now: Activity; readonly steps: number };
@@ -12,7 +12,7 @@ type Stuck = { readonly thread: number; readonly now: Activity; readonly forMs: 
 
 type Memory = { steps: number; sinceMs: number };
 
-/** A longer time between two looks means that the whole process stood still, as after Ctrl-Z: no thread is to blame. */
+/** A longer gap between two checks means that the whole process was suspended, as by Ctrl-Z: no thread is to blame. */
 const pauseMs = 5000;
 
 const computing: ReadonlySet<Activity> = new Set(['starting', 'pushing', 'folding', 'scheduling']);

@@ -1,4 +1,4 @@
-// Functions of Node that browsers do not have: build/tab.mjs puts one in the place of each that has no stand-in.
+// Stubs for Node functions that browsers lack. build/tab.mjs uses one for each function that has no replacement.
 import { SystemError } from '../base/errors.ts';
 
 /** @returns a function that throws ERR_CONFIG */

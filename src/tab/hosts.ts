@@ -1,4 +1,4 @@
-// In place of src/api/shared-hosts.ts in a browser: one host without threads, which fits and predictions use in turns.
+// Replaces src/api/shared-hosts.ts in a browser: one host without threads, which fits and predictions use in turn.
 import type { SharedHosts } from '../api/shared-hosts.ts';
 import { createTurns } from '../api/turns.ts';
 import { SystemError } from '../base/errors.ts';
@@ -9,7 +9,7 @@ import { openSmallHost } from '../supervisor/small-host.ts';
 const memoryBytes = 2 ** 30;
 const pageBytes = 2 ** 16;
 
-/** Memory that is not shared, because pages without isolation get no other. @throws ERR_LIMIT */
+/** Creates non-shared memory: pages without cross-origin isolation cannot share memory. @throws ERR_LIMIT */
 function createMemory(): WebAssembly.Memory {
   const pages = memoryBytes / pageBytes;
   try {
@@ -65,5 +65,5 @@ export const threadsOfProgram: SharedHosts = {
   },
 };
 
-/** Gives back the memory of this library, when all pending fits and predictions have finished. */
+/** Frees the memory of this library, once all pending fits and predictions have finished. */
 export const close = (): Promise<void> => threadsOfProgram.close();

@@ -9,8 +9,9 @@ export { SystemError, type ErrorCode } from '../base/errors.ts';
 export type { ModelFiles };
 
 /**
- * The files that `save` writes in Node, by their names: `model.json` and `weights.safetensors`. `load`, `perpetuum
- * predict` and `perpetuum/anywhere` open them. @throws ERR_CONFIG for what is no fitted model
+ * The files that `save` writes in Node, by name: `model.json` and `weights.safetensors`. `load`, `perpetuum predict`
+ * and `perpetuum/anywhere` open them.
+ * @throws ERR_CONFIG if `model` is not a fitted model
  */
 export async function filesOf(model: object): Promise<ModelFiles> {
   const fitted = contentsOf(model);

@@ -1,5 +1,5 @@
-// In place of src/runtime/keeping and src/supervisor/rests.ts in a browser: no state of a run is saved there, as it has no
-// folder to go on from.
+// Replaces src/runtime/keeping and src/supervisor/rests.ts in a browser with no-ops: there is no folder to save a run's
+// state in or to resume from.
 import type { Kept } from '../program/passes.ts';
 import type { AnyProgram } from '../program/program.ts';
 import type { RunRequest } from '../runtime/plan.ts';

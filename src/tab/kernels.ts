@@ -1,11 +1,11 @@
-// In place of src/base/package-files.ts in a browser: the kernels, which are inside the bundle. So it needs no server,
-// and no setting of a bundler.
+// Replaces src/base/package-files.ts in a browser. The kernels are embedded in the bundle, so it needs no server and no
+// bundler configuration.
 import { SystemError } from '../base/errors.ts';
 import { text } from '../../build/wasm/kernels.release.wasm?packed';
 
 let kernels: Buffer | undefined;
 
-/** Unpacks the kernels; undefined when that is done. */
+/** Unpacks the kernels. Returns undefined if they are already unpacked. */
 export function findPackageFiles(): Promise<void> | undefined {
   if (kernels !== undefined) return undefined;
   const packed = new Blob([Buffer.from(text, 'base64')]);

@@ -1,9 +1,9 @@
-// SHA-256 (FIPS 180-4), a piece at a time. The browsers' own function needs a page from a server with TLS, and all
-// bytes at once.
+// Incremental SHA-256 (FIPS 180-4). The browser's own `crypto.subtle` needs a page served over TLS, and all bytes at
+// once.
 const blockBytes = 64;
 const lengthBytes = 8;
 
-/** The first 32 bits of the fractions of the roots of the first 64 primes. */
+/** The first 32 bits of the fractional parts of the roots of the first 64 primes. */
 function fractions(root: (prime: number) => number): Uint32Array {
   const primes: number[] = [];
   for (let n = 2; primes.length < 64; n++) if (primes.every((p) => n % p !== 0)) primes.push(n);

@@ -1,4 +1,4 @@
-// The shared control words of a host, as verbs: clocks, the stop word, and the waits on them.
+// Operations on the shared control words of a host: clocks, the stop word, and the waits on them.
 // Every wait ends early when the run is stopped, and wakes at least every `gateWaitMs`.
 import { usableCores } from '../base/cores.ts';
 import { limits } from '../base/limits.ts';
@@ -56,7 +56,7 @@ function reset(i32: Int32Array): void {
 
 /** The stop word, and the waits that it ends. */
 function openWaits(i32: Int32Array, workers: number) {
-  // Threads spin only where a core is left for the scheduler.
+  // Spin only if a core remains free for the scheduler.
   const spins = workers > 1 && workers < usableCores() ? limits.gateSpins : 0;
   const wakeWorkers = (): void => {
     Atomics.add(i32, tickCell, 1);
@@ -80,7 +80,7 @@ function openWaits(i32: Int32Array, workers: number) {
     stopped,
     /** Wakes every thread that waits for something. */
     wake,
-    /** Wakes all waiting threads but the mailbox, which itself calls this. */
+    /** Wakes all waiting threads except the mailbox. The mailbox itself uses this. */
     wakeWorkers,
     callMailbox,
     stop(reason: keyof typeof stopReason): void {
@@ -94,7 +94,10 @@ function openWaits(i32: Int32Array, workers: number) {
       spin(cell, seen);
       Atomics.wait(i32, cell, seen, limits.gateWaitMs);
     },
-    /** Blocks the worker thread until `ready()`, which is called after every wake. @throws Stopped if the run is stopped */
+    /**
+     * Blocks the worker thread until `ready()`, which is checked after every wake.
+     * @throws Stopped if the run is stopped
+     */
     waitUntil(ready: () => boolean): void {
       for (;;) {
         const seen = Atomics.load(i32, tickCell); // before `ready`: a wake after it is not missed
@@ -107,7 +110,7 @@ function openWaits(i32: Int32Array, workers: number) {
   };
 }
 
-/** Words for ending a run before its last clock. */
+/** Control words for ending a run before its last clock. */
 function openEnding(i32: Int32Array, wake: () => void) {
   return {
     /** Asks the run to end after its pass; `code` identifies the source, see earlyEnds. */
@@ -126,14 +129,14 @@ function openEnding(i32: Int32Array, wake: () => void) {
     /** Notes that the program ends earlier than planned. */
     endEarly: () => void Atomics.store(i32, endedCell, 1),
     endedEarly: () => Atomics.load(i32, endedCell) === 1,
-    /** Asks for the state of the run at once, even if none is due. */
+    /** Requests a snapshot of the run's state, even if none is due yet. */
     askState: () => void Atomics.store(i32, stateCell, 1),
     stateAsked: () => Atomics.load(i32, stateCell) === 1,
     stateTaken: () => void Atomics.store(i32, stateCell, 0),
   };
 }
 
-/** Calls of the mailbox. Each wakes an event loop, which takes longer than a short clock. */
+/** Wake-up calls to the mailbox. Each wakes its event loop, which takes longer than a short clock. */
 function openCalls(i32: Int32Array, callMailbox: () => void) {
   const { clocks } = controlLine;
   return {
@@ -147,8 +150,8 @@ function openCalls(i32: Int32Array, callMailbox: () => void) {
       Atomics.store(i32, dueCell, due);
     },
     /**
-     * Called before `worker` waits for the clocks of others: if other hosts do not know its own clock yet, the
-     * mailbox tells them, as they may wait for it.
+     * Called before `worker` waits for the clocks of others. If other hosts have not been told its clock yet, this
+     * wakes the mailbox to tell them: they may be waiting for it.
      */
     callForWait(worker: number): void {
       if (Atomics.load(i32, word(clocks, worker)) > Atomics.load(i32, toldCell)) callMailbox();
@@ -167,7 +170,7 @@ function openClocks(i32: Int32Array, workers: number, { wake, wakeWorkers, callM
     return least;
   };
   return {
-    /** The least clock of all workers, or of the first `count`. */
+    /** The minimum clock of all workers, or of the first `count`. */
     minClock: (count?: number) => minimum(clocks, count),
     minPushed: () => minimum(pushed),
     /** Sum of the clocks that this host's workers have finished: it grows whenever a worker has folded deltas. */
@@ -201,13 +204,13 @@ function openClocks(i32: Int32Array, workers: number, { wake, wakeWorkers, callM
       }
       return true;
     },
-    /** The last clock before which all workers have met, see openPassKeeping. */
+    /** The clock of the last barrier between passes: see openPassKeeping. */
     met: () => Atomics.load(i32, controlIndex(met)),
     setMet(clock: number): void {
       Atomics.store(i32, controlIndex(met), clock);
       wake();
     },
-    /** Number of the last filing that the supervisor has carried out: see Filing. */
+    /** Number of the last file request that the supervisor has completed: see Filing. */
     filed: () => Atomics.load(i32, controlIndex(met, 1)),
     setFiled(number: number): void {
       Atomics.store(i32, controlIndex(met, 1), number);
@@ -220,10 +223,10 @@ function openClocks(i32: Int32Array, workers: number, { wake, wakeWorkers, callM
 function openOthers(i32: Int32Array) {
   const { shardClock, tableClocks, awaited } = controlLine;
   return {
-    /** Clocks of the other hosts that the rows of this host contain. */
+    /** How many clocks of the other hosts are included in this host's own rows. */
     shardClock: () => Atomics.load(i32, controlIndex(shardClock)),
     setShardClock: (clock: number) => void Atomics.store(i32, controlIndex(shardClock), clock),
-    /** Clocks of the other hosts that the cached rows of `table` contain. */
+    /** How many clocks of the other hosts are included in the cached rows of `table`. */
     tableClock: (table: number) => Atomics.load(i32, word(tableClocks, table)),
     setTableClock: (table: number, clock: number) =>
       void Atomics.store(i32, word(tableClocks, table), clock),
@@ -240,14 +243,14 @@ function openOthers(i32: Int32Array) {
   };
 }
 
-/** Rows of other hosts that workers want. */
+/** Workers' requests ("wants") for rows of other hosts. */
 function openWants(i32: Int32Array) {
   const { granted } = controlLine;
   return {
     /** Number of a worker's wants that were granted, in any order. */
     granted: (worker: number) => Atomics.load(i32, word(granted, worker)),
     grant: (worker: number) => void Atomics.add(i32, word(granted, worker), 1),
-    /** Prefetches of a worker that are under way, a bit each. */
+    /** Bit mask of a worker's pending prefetches. */
     prefetching: (worker: number) => Atomics.load(i32, word(granted, worker, 1)),
     beginPrefetch: (worker: number, slot: number) =>
       void Atomics.or(i32, word(granted, worker, 1), 1 << slot),
@@ -266,7 +269,7 @@ function openActivities(i32: Int32Array, stopped: () => boolean) {
       Atomics.store(i32, word(state, thread), activity[now]);
       Atomics.add(i32, word(state, thread, 1), 1);
     },
-    /** Progress in the middle of an activity. @throws Stopped when the run is stopped. */
+    /** Signals progress within a long activity. @throws Stopped when the run is stopped. */
     poll(thread: number): void {
       Atomics.add(i32, word(state, thread, 1), 1);
       if (stopped()) throw new Stopped();

@@ -1,6 +1,6 @@
-// The deltas of one push, written in order and folded into the tables when its clock ends. Append-only, and private
-// to its writer: a worker that dies within a clock leaves nothing behind. So each change is written twice, except in
-// `owned` tables.
+// The deltas of one push, written in order and folded into the tables when its clock ends. The log is append-only and
+// private to its writer, so a worker that dies within a clock leaves nothing behind. The cost is that each change is
+// written twice, except in `owned` tables.
 //
 //   log     = word 0: bytes used, then records, all 16-byte aligned
 //   record  = { table, kind, first, count } then
@@ -33,17 +33,15 @@ export type DeltaLog = {
   clear(): void;
   /** True if nothing was written since it was cleared. */
   isEmpty(): boolean;
-  /**
-   * Zeroed values for rows first … first + count − 1: accumulate into them. Returns their place.
-   */
+  /** Appends zeroed values for rows first … first + count − 1, to accumulate into. Returns their address. */
   range(table: TablePlan, first: number, count: number): number;
-  /** Zeroed values for `count` rows whose numbers (i32) stand at `rowsAt`. Returns their place. */
+  /** Appends zeroed values for the `count` rows whose numbers (i32) are at `rowsAt`. Returns their address. */
   rows(table: TablePlan, rowsAt: number, count: number): number;
-  /** Room for `count` entries of a row: the caller fills columns and values. */
+  /** Reserves `count` entries of a row: the caller fills in columns and values. */
   entries(table: TablePlan, row: number, count: number): { columns: number; values: number };
-  /** Shortens the last record, which has entries, to `count` of them. */
+  /** Shortens the last record, which must be of kind `entries`, to `count` entries. */
   trim(count: number): void;
-  /** Room for values of `count` columns of a dense row, from `column` on. Returns its place. */
+  /** Reserves values for `count` columns of a dense row, starting at `column`. Returns their address. */
   span(table: TablePlan, row: number, column: number, count: number): number;
   records(tables: readonly TablePlan[]): Generator<DeltaRecord>;
 };

@@ -32,7 +32,7 @@ export function notFinite(table: TablePlan, row: number, clock: number): SystemE
   return new SystemError('ERR_NOT_FINITE', `${what}; ${remedy}`);
 }
 
-/** Rows from `first` up to, not with, `last`. */
+/** The half-open range of rows [first, last). */
 export type RowRange = { readonly first: number; readonly last: number };
 
 function foldRange(
@@ -123,8 +123,8 @@ function foldReduced(
 }
 
 /**
- * Folds the rows that `rowsOf` names, for every table of `log`, in the order of its records. @throws ERR_NOT_FINITE
- * naming table, row and clock.
+ * Folds the records of `log` in order, restricted to the rows that `rowsOf` returns for each table.
+ * @throws ERR_NOT_FINITE naming table, row and clock.
  */
 export function foldRows(
   place: FoldPlace,

@@ -1,10 +1,10 @@
-// The freshness rule: it alone decides whether a read may go ahead.
+// The freshness rule: the only place that decides whether a read may proceed.
 //
 //   A worker at clock c may read when every worker has finished clock c − s − 1, that is when
 //   min(clocks) ≥ c − s (SSP condition, Ho et al. 2013). s = 0 is bulk-synchronous; async waits
-//   for nothing. essp differs from ssp in how fresh values travel, not in what may be read; on one
-//   host the cache is the shard and the two are the same. auto is essp with an s that every worker
-//   adapts by itself (adaptive.ts), up to the policy's. At a barrier every policy is
+//   for nothing. essp differs from ssp in how fresh values are delivered, not in what may be read; on
+//   one host the cache is the shard, and the two are the same. auto is essp with an s that every
+//   worker adapts by itself (adaptive.ts), up to the policy's staleness. At a barrier every policy is
 //   bulk-synchronous.
 
 import { SystemError } from '../base/errors.ts';
@@ -19,8 +19,8 @@ function defaultStaleness(consistency: Consistency): number {
 }
 
 /**
- * The policy of a run: by default essp with s = 1; s = 0 with bsp, at most 8 with auto. @throws ERR_CONFIG for a
- * staleness that is no count, or other than 0 with bsp
+ * The policy of a run. The default is essp; staleness defaults to 0 for bsp, 8 (a maximum) for auto, and otherwise 1.
+ * @throws ERR_CONFIG if staleness is not an integer >= 0, or is not 0 with bsp
  */
 export function policyFrom(consistency: Consistency = 'essp', staleness?: number): Policy {
   const clocks = staleness ?? defaultStaleness(consistency);
@@ -38,13 +38,13 @@ export function policyAt(policy: Policy, barrier: boolean): Policy {
   return barrier ? { consistency: 'bsp', staleness: 0 } : policy;
 }
 
-/** Default limit on the clocks that a read may lack, summed over all other hosts. */
+/** Default limit on the clocks that a read may be missing, summed over all other hosts. */
 const missingClocksMax = 8;
 
 /**
  * Default policy of the library's models on several hosts. An exchange between hosts takes as long as several clocks,
- * so several clocks are exchanged together. A read lacks more updates the more hosts there are, so each may lag by
- * fewer clocks: then objectives are as good as with staleness 1.
+ * so several clocks are exchanged together. With more hosts a read misses more updates, so the staleness is lowered.
+ * This keeps objectives as good as with staleness 1.
  */
 export function policyOfHosts({ consistency, staleness }: Policy, hosts: number): Policy {
   const isLoose = consistency === 'essp' || consistency === 'ssp';
@@ -71,7 +71,7 @@ export function mayRead(policy: Policy, clock: number, minClock: number): boolea
   return minClock >= requiredClock(policy, clock);
 }
 
-/** The tightest of several tables' policies: a push that reads them all waits for it. */
+/** The strictest of several tables' policies, which applies to a push that reads them all. */
 export function tightest(policies: readonly Policy[]): Policy {
   const rank = (policy: Policy) => requiredClock(policy, 1);
   return policies.reduce((a, b) => (rank(b) > rank(a) ? b : a));

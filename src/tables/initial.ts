@@ -4,12 +4,12 @@ import { SystemError } from '../base/errors.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { TablePlan, TableSpec } from './table.ts';
 
-/** First values of a row, one for each column. `prng` depends on the run's seed and the row. */
+/** Initial values of a row, one for each column. `prng` depends on the run's seed and the row. */
 export type Initial = (row: number, prng: Prng) => ArrayLike<number>;
 
 const stepRows = 256;
 
-/** Fills the tables that `specs` give values, in steps; tables and specs are in one order. */
+/** Fills every table whose spec has `initial`, yielding between steps. `specs` and `tables` have the same order. */
 export function* fillTables(
   { f32, i32 }: Arena,
   specs: readonly TableSpec[],

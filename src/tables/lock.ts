@@ -12,11 +12,11 @@ import { Stopped, type Control } from './control.ts';
 export type TableLock = {
   read<T>(section: () => T): T;
   write<T>(section: () => T): T;
-  /** A section in steps: the lock is held until the last one. */
+  /** Runs a section that yields between steps. The lock is held until its last step. */
   inSteps<T>(kind: 'read' | 'write', section: () => Steps<T>): Steps<T>;
 };
 
-/** `lines`: control lines of a lock other than the tables' lock. */
+/** `lines`: the control lines to use. Default: the lines of the table lock. */
 export function openLock(
   arena: Arena,
   control: Control,

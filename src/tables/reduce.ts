@@ -13,19 +13,19 @@ import type { TablePlan, TableSpec } from './table.ts';
  *
  * - `nonnegative`: A ← max(0, A + Δ).
  * - `softThreshold`: A + Δ, moved towards 0 by the given amount: the proximal step of the L1 norm.
- * - `adaRevision`: Δ is a step before scaling, minus a gradient; it is scaled for each parameter by
- *   initialStep / √(1 + Σ squares), and revised for the deltas of others since it was computed
+ * - `adaRevision`: Δ is an unscaled step, that is, a negative gradient. It is scaled for each parameter by
+ *   initialStep / √(1 + Σ squares), and revised for the deltas that others have applied since it was computed
  *   (McMahan & Streeter 2014). Keeps 16 bytes for each parameter next to the table.
  * - `kernel`: an export of the program's own kernel module, called with
  *   (count, rowBytes, rows, deltas, base): for i < count, the row whose number is the i-th i32 at
- *   `rows` stands at base + number · rowBytes and takes in the delta row at deltas + i · rowBytes.
+ *   `rows` is at base + number · rowBytes and receives the delta row at deltas + i · rowBytes.
  *   It returns −1, or the number of a row that is not finite.
  *
  * - `replace`: the sum of a clock's deltas replaces the whole table: rows without deltas become 0. For programs
  *   without `schedule` whose tables all have staleness 0. A clock that changes nothing leaves the table as it is.
  *
- * One delta is one row of one inc. A delta from another host is the sum of all that it has added to the row
- * since it last sent, except in bulk-synchronous runs. A row of zeros is no delta.
+ * Each row of each inc is reduced as one delta. Except in bulk-synchronous runs, another host sums its incs to a row
+ * between two sends into one delta. A row of zeros is skipped.
  */
 export type Reducer =
   | 'nonnegative'
@@ -41,7 +41,7 @@ export type ReducerPlan = {
   readonly how: Rule;
   /** The rows of this host: only these are reduced. */
   readonly own: RowRange;
-  /** Place that the state of row 0 would have, and bytes from one row's state to the next. */
+  /** Address that the state of row 0 would have, and the stride between rows' states in bytes. */
   readonly state: number;
   readonly stateBytes: number;
 };
@@ -87,7 +87,7 @@ export function planReducer(
 
 /** `count` rows of deltas at `values`, `stride` bytes apart. */
 type DeltaRows = {
-  /** Place of the row numbers (i32); 0: the rows from `first` on. */
+  /** Address of the row numbers (i32). 0 means consecutive rows from `first` on. */
   readonly list: number;
   readonly first: number;
   readonly count: number;
@@ -126,8 +126,8 @@ function reduceOf(place: FoldPlace, table: TablePlan, plan: ReducerPlan, clock: 
 const chunkBytes = 512 * 1024;
 
 /**
- * Applies the reducer of `table` to those delta rows that are own and in `within`. Returns −1, or a row that is not
- * finite. Uses the scratch of `place`.
+ * Applies the table's reducer to the delta rows that this host owns and that lie in `within`. Returns −1, or a row that
+ * is not finite. Uses the scratch of `place`.
  */
 export function reduceRows(
   place: FoldPlace,
@@ -173,14 +173,14 @@ export function reduceRows(
   return -1;
 }
 
-/** Room for one row of deltas, outside the part that `reduceRows` uses. */
+/** A zeroed scratch row for deltas, outside the part of the scratch that `reduceRows` uses. */
 function rowRoom(place: FoldPlace, { rowBytes }: TablePlan): number {
   const at = place.scratch + 3 * chunkBytes;
   place.arena.wipe(at, rowBytes);
   return at;
 }
 
-/** Entries of one row: `count` (i32 at `counts`) columns and values. */
+/** Reduces sparse entries of one row. The number of entries is the i32 at `counts`. */
 export function reduceEntries(
   place: FoldPlace,
   table: TablePlan,
@@ -198,7 +198,7 @@ export function reduceEntries(
   return reduceRows(place, table, one, at);
 }
 
-/** Values of `count` columns of one row, from `column` on. */
+/** Reduces the values of `count` consecutive columns of one row, from `column` on. */
 export function reduceSpan(
   place: FoldPlace,
   table: TablePlan,

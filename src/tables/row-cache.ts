@@ -1,13 +1,13 @@
-// The cache of a table with `cacheRows`: rows of other hosts in a bounded number of slots, beside
-// the own rows, which stand together. So a host needs memory for its own rows and the slots alone,
-// and the table may be larger than any host's memory.
+// The cache of a table with `cacheRows`. It holds rows of other hosts in a fixed number of slots, which follow the
+// host's own rows in memory. So a host needs memory only for its own rows and the slots, and the table may be larger
+// than any host's memory.
 //
 //   base     own rows, from the first on │ slot 0, slot 1, …        row → slot + 1: map
 //
-// Slots are reused by the CLOCK algorithm: the hand passes over pinned slots (a push waits for the row or reads it,
-// or it has own deltas that were not cut), and spares slots once that were used since its last round. Deltas that
-// were cut and are not in the owner's values yet need no pin: they are added again when the row returns. All but
-// `slotOf`, `unpin` and `hasGone` need the writer's side of the lock.
+// Slots are evicted by the CLOCK algorithm. The hand skips pinned slots, and gives recently used slots a second chance.
+// A slot is pinned while a push waits for its row or reads it, or while the row has local deltas that are not yet in a
+// batch. Deltas that are in a batch but not yet in the owner's values need no pin: they are added again when the row is
+// fetched again. Everything except `slotOf`, `unpin` and `hasGone` needs the write lock.
 import { assert } from '../base/assert.ts';
 import { SystemError } from '../base/errors.ts';
 import { allocateCleared, type Arena } from '../memory/arena.ts';
@@ -16,16 +16,16 @@ import type { TablePlan, TableSpec } from './table.ts';
 
 export type CachePlan = {
   readonly own: RowRange;
-  /** Place of the first own row. */
+  /** Address of the first own row. */
   readonly base: number;
   readonly slots: number;
-  /** Place of slot 0. */
+  /** Address of slot 0. */
   readonly at: number;
   /** An i32 for each row: its slot + 1, or 0. */
   readonly map: number;
   /** 4 × i32 for each slot: { row + 1 or 0, pins, used since the hand's last round, 0 }. */
   readonly slotWords: number;
-  /** { hand, count }, then the numbers of rows that were dropped, for their owners. */
+  /** { hand, count }, then the numbers of the evicted rows, which must be reported to their owners. */
   readonly gone: number;
 };
 
@@ -60,7 +60,7 @@ export function planCache(
   return { own, base, slots, at: base + ownBytes, map, slotWords, gone };
 }
 
-/** Marks that a host keeps for rows of others: see ReplicaPlan. */
+/** Per-row bookkeeping for the rows of other hosts: see ReplicaPlan. */
 type CacheMarks = { readonly touched: number; readonly rowClocks: number };
 
 /** The hand of the CLOCK algorithm: returns the next free slot, or undefined if all are pinned. */
@@ -71,7 +71,7 @@ function openHand({ i32, u8 }: Arena, cache: CachePlan, marks: CacheMarks) {
   const isPinned = (slot: number, row: number) =>
     Atomics.load(i32, word(slot, 1)) > 0 || u8[marks.touched + row] !== 0;
 
-  /** Frees the row's slot. If the owner sends changes of the row, it is told to stop. */
+  /** Evicts a row. If its owner sends updates of it, the row is listed in `gone`, so that the owner is told to stop. */
   const giveUp = (row: number): void => {
     i32[map / 4 + row] = 0;
     if (i32[clockOf(row)] === 0) return;
@@ -113,7 +113,7 @@ export function openRowCache(arena: Arena, table: TablePlan, cache: CachePlan, m
     slotOf,
     isOwn: (row: number) => row >= own.first && row < own.last,
     placeOf: (slot: number) => cache.at + slot * rowBytes,
-    /** The slot of a row, a zeroed one if it has none; undefined when all are pinned. */
+    /** The slot of a row; a zeroed one is assigned if it has none. Undefined when all slots are pinned. */
     tryClaim(row: number): number | undefined {
       const known = slotOf(row);
       const slot = known >= 0 ? known : freeSlot();
@@ -145,7 +145,7 @@ export function openRowCache(arena: Arena, table: TablePlan, cache: CachePlan, m
       Atomics.sub(i32, word(slot, 1), 1);
     },
     hasGone: () => Atomics.load(i32, gone / 4 + 1) > 0,
-    /** Rows that were dropped since the last call. */
+    /** Rows that were evicted since the last call. */
     takeGone(): Int32Array {
       const count = i32[gone / 4 + 1] ?? 0;
       i32[gone / 4 + 1] = 0;

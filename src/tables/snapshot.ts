@@ -1,6 +1,6 @@
-// Snapshots: the copy of the tables that one push reads, taken under the reader's lock, so that all incs of a clock
-// show in it together or not at all. In a lock-step run nothing is folded while pushes run, so whole tables are
-// read in place and only declared rows are gathered.
+// Snapshots: the copy of the tables that one push reads. It is taken under the read lock, so that it contains either
+// all incs of a clock or none. In a lock-step run nothing is folded while pushes run, so whole tables are read in place
+// and only declared rows are gathered.
 import { SystemError } from '../base/errors.ts';
 import { align } from '../memory/address.ts';
 import type { Arena } from '../memory/arena.ts';
@@ -9,20 +9,20 @@ import { locateRows } from './row-cache.ts';
 import { sparseRow } from './sparse-rows.ts';
 import { directoryBytes, type TablePlan } from './table.ts';
 
-/** Declared rows: count numbers (i32) at `at`. */
+/** Declared rows: `count` row numbers (i32) at address `at`. */
 export type Rows = { readonly at: number; readonly count: number };
 
 type Snapshots = {
   /**
-   * Copies the rows of `table` that the push may read, and returns the place for its view. @throws ERR_PROGRAM when
-   * `rows` names a row that the table does not have
+   * Copies the rows of `table` that the push may read, and returns the address for its view.
+   * @throws ERR_PROGRAM when `rows` names a row that the table does not have
    */
   take(table: TablePlan, rows: Rows | undefined): number;
 };
 
 export type Room = (bytes: number) => number;
 
-/** Growing private memory: reused by every push, doubled when one needs more. */
+/** A private buffer that every push reuses. It at least doubles when a push needs more. */
 export function openPool(arena: Arena): Room {
   let at = 0;
   let size = 0;
@@ -69,7 +69,7 @@ function takeSparse(arena: Arena, kernels: Kernels, room: Room, table: TablePlan
   return directory;
 }
 
-/** `inPlace`: whole tables need no copy, unless read in another order. `roomOf`: the room for copies of a table. */
+/** `inPlace`: whole tables need no copy, unless read in another order. `roomOf`: allocates a table's copies. */
 export function openSnapshots(
   arena: Arena,
   kernels: Kernels,

@@ -1,5 +1,5 @@
-// Sparse rows of a table: reads a row, and folds a delta into it. A row that outgrows its place moves to one of
-// twice the capacity. Old places are not used again, so they cost at most twice the row's entries.
+// Sparse rows of a table: reads a row, and folds a delta into it. A row that outgrows its capacity moves to a block
+// twice as large. Old blocks are never reused; together they waste at most twice the row's size.
 import { SystemError } from '../base/errors.ts';
 import { assert } from '../base/assert.ts';
 import type { Arena } from '../memory/arena.ts';
@@ -7,7 +7,7 @@ import type { DeltaRecord } from './delta-log.ts';
 import type { FoldPlace } from './fold.ts';
 import { directoryBytes, type TablePlan } from './table.ts';
 
-/** Place of the entries of a row, as byte offsets. */
+/** Size of a row, and the byte offsets of its columns and values. */
 type SparseRow = {
   readonly count: number;
   readonly capacity: number;

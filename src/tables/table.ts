@@ -1,9 +1,9 @@
-// Tables as a program declares them, and their places in memory.
+// Tables as a program declares them, and their layout in memory.
 //
 //   dense   rows × columns values, a row every `rowBytes` (columns × 4 padded to 16)
 //   sparse  a directory of rows × 4 words {place, count, capacity, 0}; a row's entries are `count`
-//           columns (i32, ascending) and then, `capacity` words on, their values; none is 0
-//   sorted  the same; only what a push reads of it is in another order
+//           columns (i32, ascending) and then, `capacity` words on, their values, all nonzero
+//   sorted  stored like sparse; only the copy that a push reads is ordered by value
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
 import { align } from '../memory/address.ts';
@@ -26,24 +26,24 @@ export type TableSpec = {
    * like the topics of a word.
    */
   readonly layout?: 'dense' | 'sparse' | 'sorted';
-  /** Clocks that a read may lag; by default as many as in the whole run. 0 is bulk-synchronous. */
+  /** Clocks that a read may lag. Default: the run's staleness. 0 is bulk-synchronous. */
   readonly staleness?: number;
   /**
-   * Access of `push`. `snapshot` (default): all rows, as they were before the push began. `rows`: only the rows
-   * that `reads` declares. `owned`: in place and written in place, for programs whose schedule gives every worker
-   * rows that no other worker has. `none`: never read.
+   * How `push` accesses the table. `snapshot` (default): it reads all rows, as they were before the push began. `rows`:
+   * it reads only the rows that `reads` declares. `owned`: it reads and writes in place; for programs whose schedule
+   * gives the workers disjoint rows. `none`: it never reads.
    */
   readonly access?: 'snapshot' | 'rows' | 'owned' | 'none';
   /**
-   * For dense tables with access `rows` on several hosts: most rows of other hosts that a host caches. It drops those
-   * that were not used for longest. The cache must hold all rows that the workers of a host read and write in a
-   * clock, and in the clocks that they may be ahead. The host's memory holds only its own rows and the cached ones,
-   * also at the end.
+   * For dense tables with access `rows` on several hosts: the maximum number of other hosts' rows that a host caches.
+   * Rows that were not used recently are evicted. The cache must hold all rows that the workers of a host read and
+   * write in a clock, and in the clocks that they may be ahead. The host's memory holds only its own rows and the
+   * cached ones, even at the end of the run.
    */
   readonly cacheRows?: number;
   /** Rule by which the owner of a row applies deltas; by default it adds them. */
   readonly reducer?: Reducer;
-  /** Values of a dense table before the first push; default 0. For tables that `tables` declares. */
+  /** Values of a dense table before the first push; default 0. Only for tables that the program's `tables` declares. */
   readonly initial?: Initial;
 };
 
@@ -58,12 +58,12 @@ export type TablePlan = Required<
   readonly reducer: ReducerPlan | undefined;
   /** True if the sum of a clock's deltas replaces the whole table. */
   readonly replaces: boolean;
-  /** Rows of other hosts are in slots, and only own rows are at `at`. */
+  /** If set, rows of other hosts are in cache slots, and only own rows can be addressed through `at`. */
   readonly cache: CachePlan | undefined;
   readonly rowBytes: number;
   /**
-   * Byte offset of the rows (dense) or of the directory (sparse). For a cached table it is the place that row 0
-   * would have, which may be below 0: kernels count modulo 2^32.
+   * Byte offset of the rows (dense) or of the directory (sparse). For a cached table it is the offset that row 0 would
+   * have. That may be negative, which works because kernels compute addresses modulo 2^32.
    */
   readonly at: number;
 };
@@ -71,7 +71,7 @@ export type TablePlan = Required<
 /** Bytes of one entry of a sparse table's directory. */
 export const directoryBytes = 16;
 
-/** Allowed words of fields; the compiler does not check them for programs in JavaScript. */
+/** Allowed values of the string fields, checked at run time for programs in JavaScript. */
 const words = {
   type: ['f32', 'i32'],
   layout: ['dense', 'sparse', 'sorted'],
@@ -149,12 +149,12 @@ export function checkReplaced(tables: readonly TablePlan[], isBulkSynchronous: b
   throw new SystemError('ERR_CONFIG', `${rule}\n${remedy}`);
 }
 
-/** True if every table of a run is bulk-synchronous: then folds happen at a common gate. */
+/** True if every table of a run is bulk-synchronous: then all workers fold at a common barrier. */
 export function isLockStep(tables: readonly TablePlan[]): boolean {
   return tables.every((table) => table.policy.consistency === 'bsp');
 }
 
-/** The policy that a push waits for: the tightest among the tables that it reads. */
+/** The policy that a push waits for: the strictest among the tables that it reads. */
 export function readPolicy(tables: readonly TablePlan[], run: Policy): Policy {
   const read = tables.filter((table) => table.access !== 'none').map((table) => table.policy);
   return read.length === 0 ? run : tightest(read);

@@ -14,18 +14,18 @@ export type TableView = {
   /** Bytes from one row to the next: 4 · columns, rounded up to a multiple of 16. */
   readonly rowBytes: number;
   /**
-   * Place of the rows: row r is at `at + r · rowBytes`; with access `rows`, the i-th declared row at `at + i ·
-   * rowBytes`. Valid until the push returns; do not write here unless it is `owned`.
+   * Address of the rows: row r is at `at + r · rowBytes`; with access `rows`, r is the index among the declared rows.
+   * Valid until the push returns. Do not write here unless the table is `owned`.
    */
   readonly at: number;
   /**
-   * One row, as it was before this push began, without its own incs. With access `rows`, the
-   * row-th of the declared rows.
+   * A copy of one row, as it was before this push began: the push's own incs are not included. With access `rows`,
+   * `row` is the index among the declared rows.
    *
    *     const weights = ctx.table('weights').get(7); // Float32Array of columns, or Int32Array
    */
   get(row: number): Float32Array | Int32Array;
-  /** The nonzero entries of a sparse row by column. A sorted row is by value, largest first; equal values are by column. */
+  /** The nonzero entries of a sparse row, ordered by column. Layout `sorted`: by descending value, ties by column. */
   getSparse(row: number): Entries;
   /**
    * All rows that this push may read, each with its number in the table; with access `rows` the declared ones in
@@ -51,16 +51,16 @@ export type TableView = {
   incColumns(row: number, columns: ArrayLike<number>, values: ArrayLike<number>): void;
   /** Adds values[i] to column first + i of a dense row: 4 bytes each. @throws as `incColumns` */
   incSpan(row: number, first: number, values: ArrayLike<number>): void;
-  /** Zeroed place for the deltas of `count` rows from `first` on, `rowBytes` apart; a kernel accumulates into it. */
+  /** Address of zeroed deltas for `count` rows from `first` on, `rowBytes` apart. A kernel accumulates into them. */
   incRange(first: number, count: number): number;
-  /** Zeroed place for the deltas of the `count` rows numbered (i32) at `rowsAt`, `rowBytes` apart. */
+  /** Address of zeroed deltas, `rowBytes` apart, for the `count` rows whose numbers (i32) are at `rowsAt`. */
   incRows(rowsAt: number, count: number): number;
 };
 
 export type MutableView = TableView & {
   /**
-   * Points the view at `readable` rows to read, and at the log to write. `list`: place of the
-   * readable rows' numbers (i32); undefined: they are the first rows of the table.
+   * Points the view at `readable` rows to read, and at the log to write. `list` is the address of these rows' numbers
+   * (i32); without it they are the first rows of the table.
    */
   point(at: number, log: DeltaLog, readable: number, list?: number): void;
   /** Refuses all further changes: the push has returned. */
@@ -89,7 +89,7 @@ function checkLayout(
   throw new SystemError('ERR_PROGRAM', `${rule}; use ${instead}`);
 }
 
-/** A value that is not finite would end the run when added. Checked here, the message can name the line that wrote it. */
+/** Folding would reject a non-finite value too, but checking here lets the message name the line that wrote it. */
 function checkFinite({ name }: TablePlan, row: number, values: ArrayLike<number>): void {
   for (let i = 0; i < values.length; i++) {
     if (Number.isFinite(values[i])) continue;
@@ -99,7 +99,7 @@ function checkFinite({ name }: TablePlan, row: number, values: ArrayLike<number>
   }
 }
 
-/** Integer tables would drop fractions. */
+/** Rejects fractions for an integer table, which would truncate them. */
 function checkValues({ name, type }: TablePlan, values: ArrayLike<number>): void {
   if (type === 'f32') return;
   const broken = Array.from(values).find((value) => !Number.isInteger(value));
@@ -176,7 +176,7 @@ function openWrites(
   };
 }
 
-/** The same functions, which first check the values of users' programs. */
+/** Wraps the writes with a check for non-finite values. Used for users' programs. */
 function careful(table: TablePlan, writes: Writes): Writes {
   // A reducer may have a use for values that are not finite.
   if (table.type === 'i32' || table.reducer !== undefined) return writes;
@@ -209,7 +209,7 @@ function misplacedInc({ name }: TablePlan, isLate: boolean): SystemError {
   return new SystemError('ERR_PROGRAM', `${rule}\n${remedy}`);
 }
 
-/** A view over one table. `isOwn`: for a user's program. */
+/** A view over one table. `isOwn`: the program is a user's, not built in. */
 export function openView(
   arena: Arena,
   kernels: Kernels,

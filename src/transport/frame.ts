@@ -7,12 +7,12 @@
 //        8   u32  bytes of the payload                         56  u32  0
 //       12   u32  0                                           60  u32  CRC-32 of bytes 0…59, header
 //       16   u64  incarnation of the sender
-//       64   header (MessagePack), zeros to a multiple of 8; and if there is a payload: that, and a
-//            tail: zeros, u32 CRC-32 of the payload or 0, which end at a multiple of 8
+//       64   header (MessagePack), zeros to a multiple of 8; then the payload, if any, and its
+//            tail: zeros and a u32 (CRC-32 of the payload, or 0), ending at a multiple of 8
 //
-// Little-endian; a u64 is at most 2^53 − 1. The checksum of a payload comes last, so that a sender can compute it piece
-// by piece while writing to the socket. Under TLS, which has a better one, there is none. For any bytes, a parser
-// returns frames or the reason of an error, and holds no more than one head and one payload of legal size.
+// Little-endian; a u64 is at most 2^53 − 1. The payload's checksum comes last, so that a sender can compute it
+// incrementally while writing to the socket. It is omitted under TLS, which has a stronger check. On any input, the
+// parser returns frames or an error message, and buffers at most one head and one payload of legal size.
 import { crc32 } from 'node:zlib';
 import { assert } from '../base/assert.ts';
 import { SystemError } from '../base/errors.ts';
@@ -20,7 +20,7 @@ import { limits } from '../base/limits.ts';
 import { valueDecoder, valueEncoder } from './values.ts';
 import { align } from '../memory/address.ts';
 
-/** Kinds of frames. The number of a kind is its place in this list, from 1. */
+/** Kinds of frames. On the wire, a kind is its 1-based index in this list. */
 const kinds = [
   // Handshake, before a session.
   'challenge',
@@ -39,7 +39,7 @@ export type FrameKind = (typeof kinds)[number];
 
 export type Frame = {
   readonly kind: FrameKind;
-  /** Incarnations of sender and receiver: a later start of the same rank has a greater one. */
+  /** Incarnations of sender and receiver. A restarted rank has a greater incarnation. */
   readonly from: number;
   readonly to: number;
   readonly seq: number;
@@ -65,7 +65,7 @@ const decoder = valueDecoder();
 
 const padded = (bytes: number): number => align(bytes, 8);
 
-/** Bytes that a frame takes, on the connection and of the receiver's credit. */
+/** Size of a frame on the wire, which also counts against the receiver's credit. */
 export function frameBytes(headerBytes: number, payloadBytes: number): number {
   return PREFIX_BYTES + padded(headerBytes) + payloadBytes + tailOf(payloadBytes);
 }
@@ -128,7 +128,7 @@ export function writeHead(target: Buffer, at: number, frame: Frame, checksum: bo
   return end;
 }
 
-/** The whole frame at `at`; returns where it ends. For small frames: the payload is copied. */
+/** Writes a whole frame at `at`, and returns its end offset. For small frames, since the payload is copied. */
 export function writeFrame(target: Buffer, at: number, frame: Frame, checksum: boolean): number {
   const payloadAt = writeHead(target, at, frame, checksum);
   target.set(frame.payload, payloadAt);
@@ -148,7 +148,7 @@ function readWide(source: Buffer, at: number): number {
 }
 
 type ParserOptions = {
-  /** Refuses payloads without a checksum: the link has none of its own. */
+  /** Refuses payloads without a checksum. For links that have no integrity check of their own. */
   readonly checksum: boolean;
   /**
    * Called for each frame, from within `feed`. Header and payload are the parser's own memory and
@@ -159,7 +159,7 @@ type ParserOptions = {
 
 type Place = 'prefix' | 'header' | 'payload' | 'tail';
 
-/** Turns a stream of bytes, cut anywhere, into frames. One copy of each payload byte. */
+/** Parses a byte stream, in chunks of any size, into frames. Each payload byte is copied once. */
 export class FrameParser {
   readonly #options: ParserOptions;
   readonly #bytes = new Uint8Array(HEAD_BYTES_MAX);
@@ -181,12 +181,12 @@ export class FrameParser {
     this.#options = options;
   }
 
-  /** Sets the limit of payloads; at first it is 0. */
+  /** Sets the maximum payload size, which is initially 0. */
   allow(payloadBytesMax: number): void {
     this.#payloadBytesMax = payloadBytesMax;
   }
 
-  /** Returns why the stream is refused, for good, or undefined. */
+  /** Parses a chunk. Returns an error message if the stream is invalid; after that it stays invalid. */
   feed(chunk: Uint8Array): string | undefined {
     let at = 0;
     while (this.#problem === undefined) {
@@ -203,7 +203,7 @@ export class FrameParser {
     const part = chunk.subarray(at, at + bytes);
     if (this.#place === 'prefix') {
       this.#head.set(part, this.#filled);
-      const enough = this.#filled + bytes >= 4; // an alert of TLS is shorter than a prefix
+      const enough = this.#filled + bytes >= 4; // check early: a TLS alert is shorter than a prefix
       if (enough && this.#head.readUInt32LE(0) !== MAGIC) this.#problem = this.#foreign();
     } else if (this.#place === 'header') this.#head.set(part, PREFIX_BYTES + this.#filled);
     else if (this.#place === 'payload') {
@@ -253,7 +253,7 @@ export class FrameParser {
     return undefined;
   }
 
-  /** Lengths and numbers are used only after their checksum was checked; then the payload gets its memory. */
+  /** Verifies the head's checksum before trusting its lengths and numbers, then allocates the payload buffer. */
   #checkHead(): string | undefined {
     const head = this.#head;
     const headerEnd = PREFIX_BYTES + head.readUInt16LE(6);
@@ -277,7 +277,7 @@ export class FrameParser {
     this.#payloadBytes = bytes;
     this.#crc = 0;
     if (this.#payload.length < bytes) {
-      const room = 2 ** Math.ceil(Math.log2(bytes)); // grows seldom, when frames get longer
+      const room = 2 ** Math.ceil(Math.log2(bytes)); // powers of two, so that it rarely grows
       this.#payload = new Uint8Array(Math.min(Math.max(room, 4096), this.#payloadBytesMax));
     }
     return undefined;

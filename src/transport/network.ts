@@ -1,8 +1,8 @@
-// The other hosts as a host sees them: packets to and from ranks. It is implemented by TCP connections under
-// sessions (src/transport/tcp), and by the simulator's network (src/sim).
+// A host's interface to the other hosts: packets to and from ranks. It is implemented by sessions over TCP
+// (src/transport/tcp), and by the simulator's network (src/sim).
 //
-//   Per pair of hosts packets arrive exactly once and in the order in which they were offered,
-//   whatever connections do meanwhile, or that peer is reported lost, once.
+// Guarantee: between two hosts, packets arrive exactly once and in order, even if connections break. Otherwise the peer
+// is reported lost, once.
 import type { Fault } from '../base/errors.ts';
 
 /** A small header (plain data, MessagePack on the wire) and raw bytes, which are never copied. */
@@ -32,11 +32,11 @@ export interface Network {
   readonly rank: number;
   readonly size: number;
   /**
-   * Queues a packet. The payload belongs to the network from then on and must not be changed, because it may have
-   * to be sent again. @throws ERR_LIMIT when a sender ignored `hasRoom` and passed the hard limit.
+   * Queues a packet. The network owns the payload from then on: do not change it, as it may have to be resent.
+   * @throws ERR_LIMIT when a sender ignored `hasRoom` and passed the hard limit.
    */
   send(to: number, packet: Packet): void;
-  /** False while more than the soft limit waits for `to`: then bulk senders pause until `room`. */
+  /** False while the bytes queued for `to` exceed the soft limit. Bulk senders then pause until `room`. */
   hasRoom(to: number): boolean;
   statistics(): readonly LinkStatistics[];
 }

@@ -1,11 +1,11 @@
-// The receiving half of a session: tells whether a frame is next, a repetition or early, and how many bytes the
+// The receiving half of a session: classifies a frame as next, duplicate or out of order, and tracks how many bytes the
 // sender may still send. Pure.
 import type { Frame } from './frame.ts';
 import { frameBytes } from './frame.ts';
 
 type Verdict = 'next' | 'seen' | 'early' | 'overrun';
 
-/** Most frames that are kept before their turn; further ones are dropped, and will be sent again. */
+/** Maximum number of out-of-order frames that are buffered; further ones are dropped, and will be resent. */
 const EARLY_MAX = 256;
 
 const bytesOf = (frame: Frame) => frameBytes(frame.header.length, frame.payload.length);
@@ -13,7 +13,7 @@ const bytesOf = (frame: Frame) => frameBytes(frame.header.length, frame.payload.
 export class ReceiveWindow {
   readonly #windowBytes: number;
   #nextSeq = 1;
-  /** Copies of frames that came before their turn, since a frame lies in its parser's memory. */
+  /** Out-of-order frames. They are copies, since the parser reuses a frame's memory. */
   readonly #early = new Map<number, Frame>();
   #earlyBytes = 0;
   #receivedBytes = 0;
@@ -31,21 +31,21 @@ export class ReceiveWindow {
   get credit(): number {
     return this.#consumedBytes + this.#windowBytes;
   }
-  /** Bytes that wait for their turn or to be consumed. */
+  /** Bytes that are buffered out of order, or delivered but not yet consumed. */
   get heldBytes(): number {
     return this.#earlyBytes + this.#receivedBytes - this.#consumedBytes;
   }
   get earlyCount(): number {
     return this.#early.size;
   }
-  /** Number of the first frame that came early, if any: the frames before it are missing. */
+  /** Lowest sequence number among the out-of-order frames, if any: the frames before it are missing. */
   get firstEarly(): number | undefined {
     let least: number | undefined;
     for (const seq of this.#early.keys()) if (least === undefined || seq < least) least = seq;
     return least;
   }
 
-  /** Takes a frame in, and returns its state: 'next' is to be delivered now. */
+  /** Classifies a frame, and buffers it if it is early. The caller must deliver a 'next' frame now. */
   offer(frame: Frame): Verdict {
     const bytes = bytesOf(frame);
     if (frame.seq < this.#nextSeq || this.#early.has(frame.seq)) return 'seen';

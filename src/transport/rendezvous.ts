@@ -4,7 +4,7 @@
 //   join: rank, size, version, run … ──▶  fits? remembered : refused, with the reason
 //                                    ◀──  all there: the table of members, to everyone
 //
-// A link that breaks before all have joined makes its rank free again; a refused host does not affect the others.
+// If a link breaks before all have joined, its rank is free again. A refused host does not affect the others.
 import type { Fault } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
 
@@ -13,7 +13,7 @@ export type Member = {
   readonly rank: number;
   readonly threads: number;
   readonly incarnation: number;
-  /** Address at which the host accepts connections. Without a host name: the address that its connection came from. */
+  /** Address at which the host accepts connections. If `host` is empty, its connection's source address is used. */
   readonly host: string;
   readonly port: number;
 };
@@ -38,7 +38,7 @@ type RendezvousInput =
 
 type RendezvousOutput =
   | { readonly kind: 'refuse'; readonly link: number; readonly reason: string }
-  /** Given once, when all have joined. Members by rank; rank 0 is first, its link is undefined. */
+  /** Emitted once, when all have joined. Both lists are by rank; the link of rank 0 is undefined. */
   | {
       readonly kind: 'complete';
       readonly members: readonly Member[];
@@ -73,7 +73,7 @@ export function parseJoin(header: unknown): Join | string {
   return { ...member, size, version, runId };
 }
 
-/** The reason why `join` does not belong to the run of `self`; every host checks its callers with it. */
+/** Why `join` does not belong to the run of `self`, or undefined. Every host checks incoming connections with it. */
 export function mismatch(self: Join, join: Join): string | undefined {
   const { version, runId, size } = self;
   if (join.version !== version) return `version ${join.version} joins a run of version ${version}`;
@@ -127,7 +127,7 @@ export class Rendezvous {
 
   #taken({ rank, incarnation }: Join): string | undefined {
     const place = this.#places[rank];
-    // The same process may join again: it may notice before rank 0 does that its connection broke.
+    // The same process may rejoin: it can notice its broken connection before rank 0 does.
     if (place === undefined || (rank > 0 && place.member.incarnation === incarnation))
       return undefined;
     return `rank ${rank} has joined already: give each host its own rank`;

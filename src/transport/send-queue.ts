@@ -20,7 +20,7 @@ export type Entry = {
 };
 
 export class SendQueue {
-  /** Entries before `#first` are gone; the array is shortened now and then. */
+  /** Entries before `#first` are acknowledged and cleared; the array is compacted occasionally. */
   #entries: (Entry | undefined)[] = [];
   #first = 0;
   #next = 0;
@@ -71,7 +71,7 @@ export class SendQueue {
     return entry;
   }
 
-  /** Removes everything up to `seq`. Returns true if that was new. */
+  /** Removes all packets up to `seq`. Returns true if any was newly acknowledged. */
   ack(seq: number): boolean {
     if (seq <= this.#ackedSeq) return false;
     const end = this.#first + (seq - this.#ackedSeq);

@@ -9,7 +9,7 @@ export type SessionConfig = {
   readonly peer: number;
   /** Address of the peer, for messages. */
   readonly peerHost?: string;
-  /** Start times that identify both ends: a later start of the same rank has a greater one. */
+  /** Start times that identify both ends. A restarted rank has a greater incarnation. */
   readonly incarnation: number;
   readonly peerIncarnation: number;
   /** True if this end opens connections: it asks for them with `connect`. */
@@ -29,7 +29,7 @@ export type SessionConfig = {
   readonly closeMs: number;
 };
 
-/** Settings that all hosts share: for links that lose nothing while they are connected. */
+/** Settings that all hosts share. They assume links that lose nothing while connected. */
 export const sessionDefaults = {
   resendMs: undefined,
   softBytes: limits.sendSoftBytes,
@@ -45,15 +45,15 @@ export const sessionDefaults = {
 } as const;
 
 export type SessionInput =
-  /** @throws ERR_LIMIT past the hard limit, or for a packet that no frame takes. */
+  /** @throws ERR_LIMIT past the hard limit, or for a packet that is too large for a frame. */
   | { readonly kind: 'send'; readonly packet: Packet }
-  /** A connection is open, and its other end is the peer in the incarnation of the config. */
+  /** A connection is open, and the other end is the configured incarnation of the peer. */
   | { readonly kind: 'connected' }
   /** The connection broke, or the attempt that `connect` asked for failed. */
   | { readonly kind: 'disconnected'; readonly why: string }
   /** There is no connection, and the peer's port is closed. */
   | { readonly kind: 'refused' }
-  /** There is no connection, but somebody listens there. */
+  /** There is no connection, but the peer's port is open. */
   | { readonly kind: 'answered' }
   | { readonly kind: 'frame'; readonly frame: Frame }
   /** Bytes arrived: a long frame is a sign of life before it is complete. */
@@ -62,7 +62,7 @@ export type SessionInput =
   | { readonly kind: 'consumed'; readonly bytes: number }
   /** Nothing more will be sent. With a fault, the peer will report this host lost for that reason. */
   | { readonly kind: 'close'; readonly fault?: Fault }
-  /** Time passes: at least every heartbeatMs / 4, and every resendMs / 2. */
+  /** Timer tick. Must come at least every heartbeatMs / 4, and every resendMs / 2. */
   | { readonly kind: 'tick' };
 
 export type SessionOutput =
@@ -78,7 +78,7 @@ export type SessionOutput =
   /** The peer has finished; it will not see the last `dropped` packets of this end. */
   | { readonly kind: 'left'; readonly dropped: number }
   /**
-   * After `close`: all packets were acknowledged, or the peer is gone, or it was silent for closeMs and may not
-   * have got the last packets. The connection may be closed.
+   * Follows `close` once all packets are acknowledged, the peer is gone, or it has been silent for closeMs. In the last
+   * case it may not have received the last packets. The connection may now be closed.
    */
   | { readonly kind: 'closed'; readonly undelivered: number };

@@ -1,5 +1,5 @@
-// A session: the ordered, exactly-once conversation of two hosts, over breaking connections. Pure:
-// the TCP mesh (src/transport/tcp) runs one for each peer, and so does the simulator.
+// A session: ordered, exactly-once delivery between two hosts, over connections that may break. Pure: the TCP mesh
+// (src/transport/tcp) runs one for each peer, and so does the simulator.
 //
 //          connected            resume            ┌─ disconnected, silence
 //   down ───────────▶ greeting ───────▶ up ───────┘
@@ -7,15 +7,15 @@
 //    └────────────────────────────────────────┘   goodbye delivered ──▶ left; ours taken ──▶ closed
 //
 //   a                                    b
-//   resume (seq 1: answer) ──────────▶   goes back to what a has acknowledged, sends on
+//   resume (seq 1: answer) ──────────▶   rewinds to a's acknowledgement, resends from there
 //                          ◀──────────   resume (seq 0)
-//   packet seq, ack, credit ─────────▶   delivers in order; every frame acknowledges and grants
+//   packet seq, ack, credit ─────────▶   delivers in order; every frame carries an ack and credit
 //                          ◀──────────   ack (also the heartbeat)
 //                          ◀──────────   gap: seq is the first that came early, ack + 1 is missing
-//   goodbye seq ─────────────────────▶   in its turn, like a packet: nothing was left out before it
+//   goodbye seq ─────────────────────▶   ordered like a packet, so all earlier packets arrive first
 //
-// A frame names the incarnations of both ends. Frames of other incarnations are ignored; a peer that returns as a
-// later one has lost the state of the session, and counts as lost.
+// A frame names the incarnations of both ends. Frames of other incarnations are ignored. A peer that returns with a
+// later incarnation has lost the session's state, and counts as lost.
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
 import { assert } from '../base/assert.ts';
@@ -324,14 +324,14 @@ export class Session {
 
   #onTick(sinceMs: number): void {
     const { heartbeatMs, silenceMs, peerTimeoutMs, resendMs } = this.#config;
-    // If this process was frozen itself, the peer was not silent: its bytes wait in the socket's buffer. Nor could
-    // anybody acknowledge the goodbye meanwhile.
+    // If this process itself was frozen, do not count that time as the peer's silence: its bytes are waiting in the
+    // socket buffer. For the same reason, do not count it against the acknowledgement of the goodbye.
     if (sinceMs > silenceMs) {
       this.#heardAtMs = Math.min(this.#nowMs, this.#heardAtMs + sinceMs);
       this.#progressAtMs = Math.min(this.#nowMs, this.#progressAtMs + sinceMs);
     }
     const silentMs = this.#nowMs - this.#heardAtMs;
-    // The peer may have got everything, and left before it could confirm that: this looks like a broken peer.
+    // Not treated as a lost peer: it may have received everything, and left before it could acknowledge.
     if (this.#closing && this.#nowMs - this.#progressAtMs >= this.#config.closeMs)
       return this.#end('closed');
     if (silentMs >= peerTimeoutMs) return this.#lose(this.#silence(silentMs));
@@ -352,7 +352,7 @@ export class Session {
     if (this.#owedBytes > 0 || this.#nowMs - this.#wroteAtMs >= heartbeatMs) this.#write('ack');
   }
 
-  /** Sends only the oldest packet again: the answer tells about the others. */
+  /** Resends only the oldest packet: the reply shows whether others are missing. */
   #resendLate(resendMs: number): void {
     if (this.#queue.inFlight === 0) return;
     const waitMs = resendMs * 2 ** Math.min(this.#resends, 4);

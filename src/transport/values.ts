@@ -1,6 +1,6 @@
-// Encodes values that programs send: partial results and work. MessagePack has plain data. Values that it would
-// change (typed arrays become bytes, a Map an empty object) are sent as extensions, and values that cannot be sent
-// are refused. Threads and hosts use the same rule, so that a value always arrives the same.
+// Encodes the values that programs send: partial results and work. Plain data is MessagePack. Values that MessagePack
+// would change (typed arrays become bytes, a Map an empty object) are sent as extensions, and values that cannot be
+// sent are refused. Threads and hosts use the same encoding, so a value arrives the same either way.
 //
 //   extension 1   u8 number of the type, then the bytes of the array
 //   extension 2   u8 0 Map, 1 Set, 2 BigInt, then its entries or its text as MessagePack
@@ -65,7 +65,7 @@ codec.register({
   },
 });
 
-/** Registered last: refuses objects other than `{}` without fields of their own, which would arrive as `{}`. */
+/** Registered last. Refuses class instances without own fields, which would arrive as `{}`. */
 codec.register({
   type: 3,
   encode(value) {
@@ -80,7 +80,7 @@ codec.register({
   decode: () => undefined,
 });
 
-/** A value as its receiver gets it, a copy, for two loops that share a thread. Plain data is copied without encoding. */
+/** Copies a value as encoding and decoding would, for two loops that share a thread. Plain data is copied directly. */
 export function copyOf(value: unknown): unknown {
   // MessagePack has no −0.
   if (typeof value === 'number') return value + 0;

@@ -1,5 +1,5 @@
-// Kernel modules of other compilers. Every thread instantiates a module over one shared memory, so it must own
-// nothing that changes. A module that only differs in how it gets its memory is rewritten to the last of these forms:
+// Adapts kernel modules from other compilers. Every thread instantiates a module over one shared memory, so the module
+// must have no mutable state. If it differs only in how it gets its memory, it is rewritten to the last of these forms:
 //
 //   (memory 2)                                      a memory of its own
 //   (import "env" "memory" (memory 2))              an imported memory that is not shared
@@ -41,7 +41,7 @@ function importIn(reader: Reader): Import {
   return { from, kind, isShared: (flags & 2) !== 0 };
 }
 
-/** Numbers of the globals that may change. */
+/** Indices of the mutable globals. */
 function mutableGlobals(reader: Reader): ReadonlySet<number> {
   const changing = reader.list(() => {
     reader.byte();
@@ -52,7 +52,7 @@ function mutableGlobals(reader: Reader): ReadonlySet<number> {
   return new Set(changing.flatMap((isMutable, i) => (isMutable ? [i] : [])));
 }
 
-/** Reads the one number of an initial value; undefined for other types than i32. */
+/** Reads a constant initializer expression. Returns its value if it is an i32, else undefined. */
 function skipConstant(reader: Reader): number | undefined {
   const opcode = reader.byte();
   let value: number | undefined;
@@ -119,7 +119,7 @@ const sharedMemory = [...text('env'), ...text('memory'), 2, 3, 1, ...unsigned(65
 function withSharedMemory(bytes: Uint8Array, sections: readonly Section[]): Uint8Array {
   const isKept = ({ id }: Section) => id !== ids.imports && id !== ids.memory;
   const parts = sections.filter(isKept).map(({ from, end }) => bytes.subarray(from, end));
-  // Only the section of types, and custom sections, may stand before the imports.
+  // Only the type section and custom sections may precede the imports.
   const kept = sections.filter(isKept);
   const at = kept.findIndex(({ id }) => id > 1);
   const imports = Uint8Array.from([ids.imports, ...sized(list([sharedMemory]))]);
@@ -130,8 +130,8 @@ function withSharedMemory(bytes: Uint8Array, sections: readonly Section[]): Uint
 }
 
 /**
- * The module for the shared memory, unchanged if it is made for that. `constants`: where its constants may lie.
- * @throws ERR_CONFIG with the reason for one that cannot be shared
+ * Rewrites a module for the shared memory, unless it already imports it. `constants`: where its constants may lie.
+ * @throws ERR_CONFIG with the reason if the module cannot be shared
  */
 export function adoptModule(bytes: Uint8Array, constants: Range): Uint8Array {
   const refuse = (...[problem, next]: Refusal) =>

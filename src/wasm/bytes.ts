@@ -1,4 +1,4 @@
-// Reads and writes the bytes of a WebAssembly module: numbers in LEB128, and vectors after their length.
+// Reads and writes the encodings of a WebAssembly module: LEB128 numbers, and length-prefixed vectors.
 
 export class Reader {
   readonly bytes: Uint8Array;
@@ -9,7 +9,7 @@ export class Reader {
     this.at = at;
   }
 
-  /** @throws RangeError behind the end: numbers of damaged bytes would never end */
+  /** @throws RangeError past the end, so that a damaged number cannot cause an endless loop */
   byte(): number {
     const value = this.bytes[this.at++];
     if (value === undefined) throw new RangeError('the bytes end within a value');
@@ -69,5 +69,5 @@ export const list = (items: readonly (readonly number[])[]): number[] => [
   ...items.flat(),
 ];
 
-/** Bytes after their number. */
+/** Prefixes bytes with their length. */
 export const sized = (bytes: readonly number[]): number[] => [...unsigned(bytes.length), ...bytes];

@@ -4,11 +4,11 @@ import { Reader } from './bytes.ts';
 /** Contents of custom sections, by name. */
 export type Sections = (name: string) => Uint8Array | undefined;
 
-/** The number in the next `size` bytes, the lowest byte first. */
+/** Reads a little-endian integer of `size` bytes. */
 export const fixed = (reader: Reader, size: number): number =>
   reader.take(size).reduceRight((value, byte) => value * 256 + byte, 0);
 
-/** Text up to a zero, or to the end of a damaged section. */
+/** Reads a zero-terminated string, which in a damaged section may run to the end. */
 export function textIn(reader: Reader): string {
   const zero = reader.bytes.indexOf(0, reader.at);
   const end = zero === -1 ? Math.max(reader.at, reader.bytes.length) : zero;
@@ -17,7 +17,7 @@ export function textIn(reader: Reader): string {
   return text;
 }
 
-/** Forms by the bytes that they always have. */
+/** Forms of fixed size, grouped by that size in bytes. */
 const formsBySize: Readonly<Record<number, readonly number[]>> = {
   0: [0x19, 0x21],
   1: [0x0b, 0x0c, 0x11, 0x25, 0x29],
@@ -33,7 +33,7 @@ const sizes = new Map(
   ),
 );
 
-/** The next value. Blocks are their length, and indices of other sections stay numbers. */
+/** Reads the next value. For a block it returns the length; indices into other sections are not resolved. */
 export function valueIn(reader: Reader, form: number, sections: Sections): string | number {
   const textAt = (name: string) =>
     textIn(new Reader(sections(name) ?? new Uint8Array(1), fixed(reader, 4)));

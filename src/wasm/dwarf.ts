@@ -1,10 +1,10 @@
-// Lines of the source in a module with DWARF, as clang, Rust and Zig write it: the line programs of .debug_line (DWARF
-// 5, section 6.2, and its earlier versions), as rows { address, file, line }.
+// Source lines of a module with DWARF, as clang, Rust and Zig write it. Decodes the line programs of .debug_line (DWARF
+// 5, section 6.2, and its earlier versions) into rows { address, file, line }.
 import { Reader } from './bytes.ts';
 import { fixed, textIn, valueIn, type Sections } from './dwarf-values.ts';
 import { unitsOf, type Unit } from './inlined.ts';
 
-/** `at`: place in the code section; line 0: none. */
+/** `at`: offset in the code section. Line 0 means no line. */
 export type LineRow = { readonly at: number; readonly file: string; readonly line: number };
 
 const [pathField, folderField] = [1, 2];
@@ -41,7 +41,7 @@ function earlierFiles(reader: Reader): { folders: string[]; files: Entry[] } {
 const joined = (folder: string, path: string) =>
   folder === '' || path.startsWith('/') ? path : `${folder}/${path}`;
 
-/** The head of a line program: the meaning of its instructions, and its files. */
+/** Reads the header of a line program: the parameters of its opcodes, and its files. */
 function headIn(reader: Reader, sections: Sections) {
   const version = fixed(reader, 2);
   if (version >= 5) reader.take(2);
@@ -102,7 +102,7 @@ function programIn(reader: Reader, end: number, head: ReturnType<typeof headIn>)
   return rows;
 }
 
-/** The row, or the line of the unit that has called this code of a library. */
+/** Maps a row in inlined library code to the line of the unit's own source that calls it. Other rows are unchanged. */
 function ownRow(row: LineRow, files: readonly string[], { folders, calls }: Unit): LineRow {
   const isOwn = (file = '') =>
     !file.startsWith('/') || folders.some((folder) => file.startsWith(`${folder}/`));

@@ -1,15 +1,15 @@
-// Evaluates the records of a call: how often each line ran, its pattern of memory accesses, and the least work.
+// Analyses the trace of a kernel call: how often each line ran, its memory access patterns, and its minimum work.
 import type { Instruction } from './module.ts';
 import type { Placed } from './sites.ts';
 import type { Event } from './trace.ts';
 
-/** Work of a call, or of a step: the least that its result requires. */
+/** The minimum work that the result of a call, or of a step, requires. */
 export type Work = {
   /** Bytes read and written, each once. */
   readonly bytes: number;
   /** Floating-point operations. */
   readonly operations: number;
-  /** Loads from unpredictable places. */
+  /** Loads from unpredictable addresses. */
   readonly loads: number;
 };
 
@@ -18,34 +18,36 @@ export type Region = {
   readonly name: string;
   readonly at: number;
   readonly bytes: number;
-  /** True if the array stays in the first cache, however much data there is: loads from random places cost nothing. */
+  /** True if the array stays in the L1 cache for any amount of data, so that random loads from it cost nothing. */
   readonly isNear?: boolean;
 };
 
 const lineBytes = 64;
-/** Distance between two addresses from which on the second begins another stream. */
+/** An irregular step of more than this many bytes between two addresses counts as a far jump. */
 const nearBytes = 256;
 
 /** The memory accesses of an instruction. */
 export type Access = {
   readonly site: number;
   readonly name: string;
-  /** The array, named by its argument; undefined if the access is in none. */
+  /** The array, named by its argument; undefined if the access is outside all arrays. */
   readonly region: string | undefined;
   readonly bytes: number;
   readonly writes: boolean;
   readonly count: number;
   /** Number of accesses that cross a cache line. */
   readonly split: number;
-  /** Number of times that the accesses go over the whole array. */
+  /** Bytes accessed divided by the array's size: the number of passes over the array. */
   readonly over: number;
-  /** Bytes from one access to the next, if that is mostly constant. */
+  /** Stride in bytes, if it is mostly constant. */
   readonly distance: number | undefined;
-  /** Bytes from the random places of a run through the loop to those of the next run, if both are side by side. */
+  /**
+   * Set if each pass of the loop repeats the previous pass's random addresses with a small shift: that shift in bytes.
+   */
   readonly beside?: number | undefined;
 };
 
-/** The first access outside all arrays, a write if there is one, and its distance from the nearest array. */
+/** The first write outside all arrays, or else the first such read, and its distance from the nearest array. */
 export type Outside = Pick<Access, 'site' | 'bytes' | 'writes'> & {
   readonly region: Region;
   readonly by: number;
@@ -56,7 +58,7 @@ export type Facts = {
   readonly work: Work;
   readonly accesses: readonly Access[];
   readonly outside: Outside | undefined;
-  /** Runs of the stretch of code that begins in a site, by site. */
+  /** Execution count of the stretch of code that begins at each site. */
   readonly runs: ReadonlyMap<number, number>;
 };
 
@@ -74,7 +76,7 @@ function operationsOf({ opcode: { name } }: Instruction): number {
 type Stream = {
   count: number;
   split: number;
-  /** Number of steps with the same distance as before, and of other long steps. */
+  /** `regular`: steps with the same stride as the step before. `far`: other steps longer than `nearBytes`. */
   regular: number;
   far: number;
   last: number | undefined;
@@ -92,14 +94,11 @@ const openStream = (): Stream => {
   return { ...none, ...range, region: undefined, addresses: [] };
 };
 
-/**
- * Number of addresses that are kept of an access, and length of the longest repeated pattern that is searched in
- * them.
- */
+/** Number of addresses kept per instruction, and the longest period that is searched for in them. */
 const [addressesMost, runMost] = [1024, 256];
 const besideBytes = 16;
 
-/** Computes `Access.beside`: a run through the loop has the addresses of the run before, moved by a number of bytes. */
+/** Computes `Access.beside`: finds a period after which the addresses repeat, shifted by a few bytes. */
 function besideOf({ addresses }: Stream): number | undefined {
   for (let run = 2; run <= Math.min(runMost, addresses.length / 3); run++) {
     const moved = addresses[run]! - addresses[0]!;
@@ -142,7 +141,7 @@ function nearest(regions: readonly Region[], address: number, size: number) {
     .toSorted((a, b) => a.by - b.by)[0];
 }
 
-/** Cache lines that were read, and that were written: each counts its bytes once. */
+/** Tracks the cache lines that were read and written. A line counts once for reading and once for writing. */
 function openLines(end: number) {
   const [read, written] = [0, 1].map(() => new Uint8Array(Math.ceil(end / lineBytes) + 1));
   let touched = 0;
@@ -160,7 +159,7 @@ type Memory = {
   readonly regions: readonly Region[];
   /** Lowest address of data; below it are constants of the module. */
   readonly from: number;
-  /** Size of arrays that caches hold: loads from their random places cost nothing. */
+  /** Random loads that span fewer bytes than this stay in the cache, and cost nothing. */
   readonly cacheBytes?: number;
 };
 
@@ -228,7 +227,7 @@ function runsBySite(events: readonly Event[], runs: readonly number[]): Map<numb
   return bySite;
 }
 
-/** Number of rounds of each loop that ran, by its place. */
+/** Iteration count of each loop that ran, by the loop's position. */
 export function roundsOf({ runs }: Facts, { sites }: Pick<Placed, 'sites'>): Map<number, number> {
   const rounds = new Map<number, number>();
   for (const [site, count] of runs) {

@@ -1,19 +1,18 @@
-// Calls that a compiler has replaced by the code of the function, from DWARF 4 (sections 2.17 and 3.3.8), as Rust
-// writes it. A loop `for i in 0..n` is code of Rust's library; with these calls it counts for the line of the kernel
-// that has it.
+// Reads inlined calls from DWARF 4 (sections 2.17 and 3.3.8), as Rust writes it. A loop `for i in 0..n` is inlined code
+// of Rust's library; these calls attribute it to the line of the kernel that contains the loop.
 import { Reader } from './bytes.ts';
 import { fixed, valueIn, type Sections } from './dwarf-values.ts';
 
-/** Code from one place to another that a line has called. */
+/** A range of inlined code, and the source line of its call. */
 type Call = {
   readonly from: number;
   readonly to: number;
-  /** Number of the file in the list of the unit's lines. */
+  /** Index in the file list of the unit's line program. */
   readonly file: number;
   readonly line: number;
 };
 
-/** Code that was compiled at once. */
+/** A compilation unit. */
 export type Unit = {
   /** Folders of its sources; files in other folders belong to libraries. */
   readonly folders: readonly string[];
@@ -36,7 +35,7 @@ const addressForm = 0x01;
 
 type Kind = { readonly tag: number; readonly fields: readonly (readonly [number, number])[] };
 
-/** Tags and fields of entries, by their numbers. */
+/** Reads the abbreviation table: the tag and fields of each kind of entry, by its code. */
 function kindsIn(reader: Reader): ReadonlyMap<number, Kind> {
   const kinds = new Map<number, Kind>();
   for (let number = reader.unsigned(); number !== 0; number = reader.unsigned()) {
@@ -55,7 +54,7 @@ function kindsIn(reader: Reader): ReadonlyMap<number, Kind> {
 
 type Range = readonly [from: number, to: number];
 
-/** Pairs of addresses, relative to the unit's, up to two zeros. */
+/** Reads a range list: pairs of addresses relative to `base`, terminated by two zeros. */
 function rangesAt(sections: Sections, at: number, base: number): Range[] {
   const reader = new Reader(sections('.debug_ranges') ?? new Uint8Array(8), at);
   const ranges: Range[] = [];
@@ -66,7 +65,7 @@ function rangesAt(sections: Sections, at: number, base: number): Range[] {
   }
 }
 
-/** Reads a unit up to `end`; undefined for a version whose entries look different. */
+/** Reads a unit up to `end`; undefined for DWARF versions other than 4. */
 function unitIn(reader: Reader, end: number, sections: Sections) {
   if (fixed(reader, 2) !== 4) return undefined;
   const kinds = kindsIn(new Reader(sections('.debug_abbrev')!, fixed(reader, 4)));
@@ -99,7 +98,7 @@ function unitIn(reader: Reader, end: number, sections: Sections) {
   return unit && { ...unit, calls };
 }
 
-/** Units by the place of their lines in .debug_line. */
+/** Units by the offset of their line program in .debug_line. */
 export function unitsOf(sections: Sections): ReadonlyMap<number, Unit> {
   const bytes = sections('.debug_info');
   const units = new Map<number, Unit>();

@@ -1,16 +1,16 @@
-// Keeps the code of a module in the module itself: threads receive only the compiled module, without its code.
+// Embeds a module's bytes in the module itself: threads receive only the compiled module, which hides its code.
 import { sized, unsigned } from './bytes.ts';
 
 const section = 'perpetuum.code';
 
-/** The module with its own code in a section that has no meaning for others. */
+/** Appends a custom section that holds the module's own bytes. */
 export function withKeptCode(bytes: Uint8Array): Uint8Array {
   const name = sized([...Buffer.from(section)]);
   const head = [0, ...unsigned(name.length + bytes.length), ...name];
   return Buffer.concat([bytes, Uint8Array.from(head), bytes]);
 }
 
-/** The code of a module that keeps it. */
+/** The bytes that `withKeptCode` has embedded, if any. */
 export function codeOf(module: WebAssembly.Module): Uint8Array | undefined {
   const [code] = WebAssembly.Module.customSections(module, section);
   return code && new Uint8Array(code);

@@ -1,11 +1,11 @@
-// Vectors as single numbers: the place of each lane, and instructions that handle one lane after the other.
+// Represents a vector as one scalar local per lane, and emits the instructions that read and convert lanes.
 //
-// The same 128 bits may be four f32, four i32, two f64 or two i64; or they stay whole, for operations on bytes. The
-// uses of a vector vote for its shape, which the next round of scalar.ts then gives it.
+// The same 128 bits may be four f32, four i32, two f64 or two i64; or they stay whole, for operations on bytes. Each
+// use of a vector votes for a shape, and the next round of scalar.ts gives the vector the winning shape.
 import { signed, unsigned } from './bytes.ts';
 import { opcodes, prefixed, type Letter } from './opcodes.ts';
 
-/** Lanes by the letter of their type; v: one lane of 128 bits. */
+/** The lane type, as a letter; v is one lane of 128 bits. */
 export type Shape = Letter;
 
 /** A constant, or a local for each lane; `site` is the place in the code that chooses the shape. */
@@ -25,7 +25,7 @@ export const laneBytes = (shape: Shape) => sizes[shape];
 export const lanesOf = (shape: Shape) => 16 / sizes[shape];
 export const typeOf = (shape: Shape) => types[shape];
 
-/** Numbers of instructions by name; for `select`, which exists twice, the form without types. */
+/** Opcode bytes by instruction name. `select` has two opcodes, and gets the untyped one. */
 const codes = new Map(
   [...opcodes].toReversed().map(([code, { name }]) => {
     const number = [Math.floor(code / prefixed), ...unsigned(code % prefixed)];
@@ -73,7 +73,7 @@ export class Writer {
     return among.reduce((best, shape) => (count(shape) > count(best) ? shape : best));
   }
 
-  /** Makes a vector; `each` leaves one lane on the stack with each call. */
+  /** Makes a vector; `each` must leave the given lane on the stack. */
   make(site: string, shape: Shape, each: (lane: number) => void): Vector {
     const lanes = Array.from({ length: lanesOf(shape) }, (_, lane) => {
       each(lane);
@@ -119,7 +119,7 @@ export class Writer {
     return to === 'i' ? this.#half(from, lanes, lane) : this.#both(from, lanes, lane);
   }
 
-  /** Half of a wide lane. */
+  /** Extracts one half of a 64-bit lane. */
   #half(from: Shape, lanes: readonly number[], lane: number): void {
     this.#convert(from, lanes, 'I', lane >> 1);
     if (lane % 2 === 1) {

@@ -1,4 +1,4 @@
-// Lines of a module as a source map: from the map that it names, or from its DWARF.
+// Builds the source map of a module: from the map file that it names, or from its DWARF.
 import type { SourceMapPayload } from 'node:module';
 import { Reader } from './bytes.ts';
 import { linesOf, type LineRow } from './dwarf.ts';
@@ -6,7 +6,7 @@ import { sectionsOf } from './module.ts';
 
 const digits = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
 
-/** A difference in base 64, the lowest five bits first: the last bit of the value is its sign. */
+/** Encodes a base64 VLQ: five bits per digit, lowest first; the value's lowest bit is its sign. */
 function encoded(value: number): string {
   let [rest, text] = [value < 0 ? -value * 2 + 1 : value * 2, ''];
   do {
@@ -21,7 +21,7 @@ function decoded(text: string): number {
   return value % 2 === 1 ? -(value - 1) / 2 : value / 2;
 }
 
-/** Rows of DWARF, whose places begin at `codeAt` in the file. */
+/** Converts DWARF rows to a source map. `codeAt` is the file offset of the code section. */
 function mapOfRows(rows: readonly LineRow[], codeAt: number): SourceMapPayload {
   const sources = [...new Set(rows.flatMap(({ line, file }) => (line > 0 ? [file] : [])))];
   let last = [0, 0, 0];
@@ -36,7 +36,7 @@ function mapOfRows(rows: readonly LineRow[], codeAt: number): SourceMapPayload {
   return { version: 3, sources, mappings: mappings.join(','), ...text };
 }
 
-/** Rows of the DWARF in custom sections; none if it is damaged, since kernels run without. */
+/** Rows of the DWARF in the custom sections. Empty if it is damaged: kernels run without it. */
 function rowsIn(custom: ReadonlyMap<string, Uint8Array>, codeBytes: number): readonly LineRow[] {
   try {
     return linesOf((name) => custom.get(name), codeBytes);
@@ -48,15 +48,15 @@ function rowsIn(custom: ReadonlyMap<string, Uint8Array>, codeBytes: number): rea
 
 const codeAtIn = (bytes: Uint8Array) => sectionsOf(bytes).find(({ id }) => id === 10)?.at ?? 0;
 
-/** The map for the same code at another place in the file: the first difference is larger. */
+/** Shifts a map by `by` bytes. Positions are delta-encoded, so only the first one changes. */
 function moved(map: SourceMapPayload, by: number): SourceMapPayload {
   const shift = (first: string) => encoded(decoded(first) + by);
   return { ...map, mappings: map.mappings.replace(/^[g-z0-9+/]*[A-Za-f]/, shift) };
 }
 
 /**
- * The lines of `bytes`, as a map for `adopted`, the same code in another file. `read`: reads the map that the module
- * names. Without any, no instruction has a line.
+ * The source map of `bytes`, adjusted for `adopted`, which has the same code at another offset. `read` loads the map
+ * file that the module names. With neither a map nor DWARF, no instruction has a line.
  */
 export function lineMapOf(
   bytes: Uint8Array,

@@ -1,14 +1,14 @@
-// Decodes a WebAssembly module: function types, exports, and the code of every function as instructions with their
-// places in the file; and writes it again with changed code.
+// Decodes a WebAssembly module: function types, exports, and every function's instructions with their file offsets.
+// Also writes it back with changed code.
 import { assert } from '../base/assert.ts';
 import { Reader, sized, unsigned } from './bytes.ts';
 import { letterCodes, opcodes, prefixed, type Letter, type Opcode } from './opcodes.ts';
 
 export type Instruction = {
-  /** Place in the file, as in source maps. */
+  /** Offset in the file, as source maps use it. */
   readonly at: number;
   readonly opcode: Opcode;
-  /** Indices, offsets and lanes, or the constant; constants of other types are in `bytes`. */
+  /** Immediates: indices, offsets, lanes, or an integer constant. Read other constants from `bytes`. */
   readonly numbers: readonly number[];
   readonly bytes: Uint8Array;
 };
@@ -16,9 +16,9 @@ export type Instruction = {
 export type Type = { readonly takes: readonly Letter[]; readonly gives: readonly Letter[] };
 
 export type Body = {
-  /** Number of the function, in calls and exports. */
+  /** Function index, as calls and exports use it. */
   readonly index: number;
-  /** Place in the file. */
+  /** Offset in the file. */
   readonly from: number;
   readonly name: string;
   readonly type: Type;
@@ -27,7 +27,7 @@ export type Body = {
   readonly code: readonly Instruction[];
 };
 
-/** A section: its head, with id and size, is at `from`, its content at `at`. */
+/** A section. Its header (id and size) starts at `from`, and its content at `at`. */
 export type Section = {
   readonly id: number;
   readonly from: number;
@@ -52,7 +52,7 @@ const letterOf = (reader: Reader): Letter => {
   return letter;
 };
 
-/** Operands after the number of an instruction: n index, s constant, m memory offset, b bytes. */
+/** Reads the immediates after an opcode. In `follows`: n is an index, s a constant, m a memory offset, b raw bytes. */
 function numbersOf(reader: Reader, { name, follows }: Opcode): number[] {
   const next = () => reader.unsigned();
   switch (follows) {
@@ -84,7 +84,7 @@ function instruction(reader: Reader): Instruction {
   return { at, opcode, numbers, bytes: reader.bytes.subarray(at, reader.at) };
 }
 
-/** `core::panicking::panic` for the name that compilers of Rust and C++ give it, `_ZN4core9panicking5panic17h…E`. */
+/** Demangles a Rust or C++ name: `_ZN4core9panicking5panic17h…E` becomes `core::panicking::panic`. */
 function plainName(name: string): string {
   let rest = /^_ZN(.*?)(?:17h[0-9a-f]{16})?E$/.exec(name)?.[1] ?? '';
   const words: string[] = [];
@@ -187,7 +187,7 @@ function bodyBytes({ locals, code }: NewBody): number[] {
   return sized([...unsigned(declared.length), ...declared.flat(), ...code]);
 }
 
-/** The module with new code for those functions for which `change` returns some. */
+/** Rewrites the module, replacing each function for which `change` returns a new body. */
 export function withBodies(
   module: Module,
   change: (body: Body) => NewBody | undefined,

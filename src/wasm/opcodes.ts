@@ -12,18 +12,19 @@ export type Opcode = {
   /** Undefined if it depends on the function: calls, branches, locals, blocks. */
   readonly takes: readonly Letter[] | undefined;
   readonly gives: readonly Letter[];
-  /** Operands that follow in the code: see `immediates` in code.ts. */
+  /** The immediates that follow the opcode: see `numbersOf` in module.ts. */
   readonly follows: string;
 };
 
-/** Divisions and square roots of floating-point numbers: they take as long as many other instructions. */
+/** True for floating-point division and square root, which are many times slower than other instructions. */
 export const isSlow = (name: string): boolean => /\.(div|sqrt)$/.test(name);
 
-/** Instructions with a prefix are numbered from this times the prefix on. */
+/** An instruction with a prefix byte has the number prefix × `prefixed` + opcode. */
 export const prefixed = 4096;
 
-// Each line has: first number, types as `in:out` or -, following operands or -, and names of consecutive
-// instructions. A name that begins with a dot has the type of the previous one; a single dot is an unused number.
+// Each line has: the first opcode, stack types as `in:out` or -, immediates or -, and the names of consecutive
+// instructions. A name that begins with a dot takes the type prefix of the previous one; a lone dot is an unused
+// opcode.
 const comparisons = '.ne .lt_s .lt_u .gt_s .gt_u .le_s .le_u .ge_s .ge_u';
 const arithmetic =
   '.sub .mul .div_s .div_u .rem_s .rem_u .and .or .xor .shl .shr_s .shr_u .rotl .rotr';
@@ -235,7 +236,7 @@ function read(first: number, text: string): (readonly [number, Opcode])[] {
     });
 }
 
-/** All instructions by number: the instructions with the prefix p from p times `prefixed` on. */
+/** All instructions by number: see `prefixed`. */
 export const opcodes: ReadonlyMap<number, Opcode> = new Map([
   ...read(0, plain),
   ...read(0xfc * prefixed, bulk),

@@ -1,5 +1,5 @@
-// A kernel that counts its work: a copy of it records every access to memory. Used for kernels whose cost is not
-// declared: the package's kernels one by one, and users' kernels in a profiled run.
+// Measures a kernel's work with an instrumented copy that records every memory access. Used for kernels whose cost is
+// not declared: the package's kernels one by one, and users' kernels in a profiled run.
 import { factsOf, type Work } from './facts.ts';
 import type { Module } from './module.ts';
 import { placeCode, reachedFrom } from './sites.ts';
@@ -7,7 +7,7 @@ import { readTrace, withTrace } from './trace.ts';
 
 type Call = (...args: number[]) => number;
 
-/** Room for the records of a call. */
+/** The buffer for the records of a call. */
 type Room = {
   readonly memory: WebAssembly.Memory;
   readonly at: number;
@@ -16,11 +16,11 @@ type Room = {
 };
 
 export type Recorded = {
-  /** The kernel, with the same results in several times its time. */
+  /** The instrumented kernel: it gives the same results, and is several times slower. */
   readonly call: Call;
   /**
-   * Work of the last call on data between two addresses, and the share of the call that it was counted in: the
-   * latest records are kept. `cacheBytes`: see facts.ts.
+   * Work of the last call on the data between two addresses. Only the latest records are kept: `share` is the fraction
+   * of the call that they cover. `cacheBytes`: see facts.ts.
    */
   readonly workIn: (data: {
     readonly from: number;

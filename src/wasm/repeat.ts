@@ -1,5 +1,5 @@
-// Calls a kernel many times with the same arguments, from WebAssembly: a call from JavaScript takes as long as a
-// kernel needs for a thousand numbers.
+// Calls a kernel many times with the same arguments, from WebAssembly. The overhead of a call from JavaScript equals a
+// kernel's time for a thousand numbers.
 //
 //   (func $repeat (param $times i32)
 //     (loop (call $kernel <arguments>) (drop) (br_if 0 (local.tee $times (i32.sub … 1)))))

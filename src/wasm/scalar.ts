@@ -1,5 +1,5 @@
-// Makes a module without SIMD: the same kernels with every vector split into numbers, to measure the gain from
-// vectors. Lanes become separate locals, everything else is unchanged.
+// Rewrites a module without SIMD, to measure the gain from vectors. Each lane of a vector becomes a scalar local;
+// everything else is unchanged.
 //
 //   v128.load     local.get $at  f32.load            local.set $a0
 //                 local.get $at  f32.load offset=4   local.set $a1 …
@@ -11,7 +11,7 @@ import { withBodies, type Body, type Instruction, type Module, type NewBody } fr
 import type { Letter } from './opcodes.ts';
 import { vectorStep, type Operand } from './vector-steps.ts';
 
-/** An entry of the stack: a number that is really on it, or a vector that is in locals. */
+/** An entry of the tracked stack: the type of a scalar that is on the real stack, or a vector held in locals. */
 type Entry = Vector | Exclude<Letter, 'v'>;
 type Lanes = Exclude<Vector, { constant: DataView }>;
 /** A vector that a block returns is left in `landing`. */
@@ -63,7 +63,7 @@ class Lowering {
     return { shape, lanes, site };
   }
 
-  /** All lanes are on the stack before the first is written, since the value may depend on them. */
+  /** Pushes all lanes before it writes the first, since `value` may depend on the target locals. */
   #write(value: Vector, { shape, lanes }: Lanes): void {
     lanes.forEach((_, lane) => this.writer.push(value, shape, lane));
     for (const lane of lanes.toReversed()) this.writer.set(lane);
@@ -181,7 +181,7 @@ class Lowering {
     this.writer.emit(name, ...signed(empty));
   }
 
-  /** Ends a block, or its first half. Unreachable code has no value. */
+  /** Handles `end` and `else`. After unreachable code there is no value to store. */
   #close(instruction: Instruction): void {
     const { height, gives, landing } = this.#blocks.at(-1);
     const value = this.#stack.at(-1);
@@ -194,7 +194,7 @@ class Lowering {
     else this.#give(gives);
   }
 
-  /** Copies the value of a block for a branch to its end. */
+  /** Before a branch to the end of a block that returns a vector, copies that vector to the block's `landing`. */
   #carry(depth: number): void {
     const { landing, isLoop } = this.#blocks.at(-1 - depth);
     if (landing && !isLoop) this.#write(this.#stack.at(-1) as Vector, landing);
@@ -239,7 +239,7 @@ class Lowering {
   }
 }
 
-/** Number of rounds: votes pass from uses to values, and on to the values that those were computed from. */
+/** Number of lowering rounds. In each, shape votes propagate one step further back, from uses to their inputs. */
 const rounds = 3;
 
 function lower(module: Module, body: Body): NewBody {
@@ -257,7 +257,7 @@ function lower(module: Module, body: Body): NewBody {
 const usesLanes = ({ code }: Body) =>
   code.some(({ opcode }) => /^([if]32x4|[if]64x2)\./.test(opcode.name));
 
-/** The module with the export `name`, and the functions that it calls, without vectors. Undefined if it uses none. */
+/** The module with export `name` and its callees made scalar. Undefined if they use no vectors or cannot be split. */
 export function withoutVectors(module: Module, name: string): Uint8Array | undefined {
   const all = reachedFrom(module, module.bodies[module.exports.get(name)!]!);
   if (![...all].some(usesLanes)) return undefined;

@@ -1,13 +1,13 @@
-// Origins of a kernel's instructions: lines of the source, by the source map, and loops. Instructions of one line
-// in one loop form a site, which is the unit of measurements.
+// Maps a kernel's instructions to their source lines, by the source map, and to their loops. The instructions of one
+// line in one loop form a site, which is the unit of measurement.
 import { SourceMap, type SourceMapPayload } from 'node:module';
 import type { Body, Instruction, Module } from './module.ts';
 
 export type Site = {
   readonly source: string;
-  /** From 1; 0 if the compiler does not state it. */
+  /** Counted from 1; 0 if the compiler does not state it. */
   readonly line: number;
-  /** Place of the innermost loop, undefined outside of loops. */
+  /** File offset of the innermost loop; undefined outside loops. */
   readonly loop: number | undefined;
   readonly code: readonly Instruction[];
 };
@@ -17,7 +17,7 @@ export type Step = {
   readonly instruction: Instruction;
   /** Number of its site. */
   readonly site: number;
-  /** True if control may arrive here from elsewhere. */
+  /** True if the instruction starts a basic block. */
   readonly begins: boolean;
 };
 
@@ -49,7 +49,7 @@ export function placeCode(
     const placed = body.code.map((instruction): Step => {
       const { at, opcode } = instruction;
       const found = sourceMap.findEntry(0, at);
-      // Generated code has no place in the source: it belongs to the code before it.
+      // Generated code has no source line: it inherits the line of the preceding code.
       if ('originalLine' in found && typeof found.originalLine === 'number') {
         [source, line] = [found.originalSource, found.originalLine + 1];
       }

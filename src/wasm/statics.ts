@@ -1,8 +1,8 @@
-// Finds writes to static variables in the kernels of other compilers. Threads share one memory, so all would write to the
-// same variable. Modules do not say where their variables lie, but an address of one has no pointer in it:
+// Finds writes to static variables in kernels from other compilers. Threads share one memory, so all would write to the
+// same variable. Modules do not say where their variables lie, but a static address is not computed from a pointer:
 //
-//   sums[i] = 0     i32.store offset=1024 (i32.shl i 2)     a place and an index
-//   x[256] = 0      i32.store offset=1024 (x)               an argument, or a number from memory
+//   sums[i] = 0     i32.store offset=1024 (i32.shl i 2)     static: a constant address and an index
+//   x[256] = 0      i32.store offset=1024 (x)               not static: x is an argument, or loaded from memory
 import type { Body, Instruction, Module } from './module.ts';
 
 /** Part of the memory. */
@@ -10,9 +10,9 @@ export type Range = { readonly from: number; readonly to: number };
 
 /** Known facts about an integer. */
 type Value = {
-  /** Sum of the constants in the integer. */
+  /** Sum of the constant terms of the integer. */
   readonly known: number;
-  /** True if the integer is this sum alone. */
+  /** True if the integer is a constant, equal to `known`. */
   readonly isWhole: boolean;
   /** True if the integer may contain a pointer. */
   readonly points: boolean;
@@ -20,17 +20,17 @@ type Value = {
 const unknown: Value = { known: 0, isWhole: false, points: true };
 const index: Value = { known: 0, isWhole: false, points: false };
 
-/** Linkers place variables from here on. */
+/** Linkers place static variables from this address on. */
 const firstPlace = 1024;
 
-/** Results that are no addresses: multiples, quotients, comparisons, and numbers of fewer bits. */
+/** Operations whose results cannot be pointers: products, quotients, comparisons, and narrow integers. */
 const indices =
   /^i(32|64)\.(shl|shr_|mul|div_|rem_|eq|ne|lt_|gt_|le_|ge_|clz|ctz|popcnt|extend|load(8|16))/;
 
 /** Values of all locals; undefined in code that is never reached. */
 type Locals = readonly Value[] | undefined;
 
-/** Facts that hold where two paths meet. `known` is taken from the first path, so that the analysis of loops ends. */
+/** Merges the facts where two paths join. `known` is taken from the first path, so that loop analysis terminates. */
 function meeting(one: Locals, other: Locals): Locals {
   if (one === undefined || other === undefined) return one ?? other;
   return one.map((a, local) => {
@@ -56,21 +56,21 @@ function resultOf({ opcode: { name }, numbers }: Instruction, [a, b]: readonly V
   const points = a.points || b.points;
   if (name === 'i32.add' || name === 'i32.or') return { known: a.known + b.known, isWhole, points };
   if (name === 'i32.sub') return { known: a.known - b.known, isWhole, points };
-  // Masks of alignment are negative.
+  // An AND with a negative mask only aligns a pointer; a non-negative mask gives an index.
   const isMasked = [a, b].some((mask) => mask.isWhole && mask.known >= 0);
   return name === 'i32.and' && isMasked ? index : { ...unknown, points };
 }
 
 type Block = {
-  /** Place of a loop, to whose beginning branches go. */
+  /** File offset of the block if it is a loop, whose branches go to its start. */
   readonly loop: number | undefined;
   /** Locals before an `if`, until its `else`. */
   before: Locals;
-  /** Locals where the branches that leave the block arrive. */
+  /** Merged locals of all branches that leave the block. */
   after: Locals;
 };
 
-/** Follows the values of a function once. */
+/** One pass of the data-flow analysis over a function. */
 class Walk {
   readonly #module: Module;
   /** Locals at the beginning of each loop. */
@@ -78,7 +78,7 @@ class Walk {
   readonly #blocks: Block[] = [];
   #locals: Locals;
   #stack: Value[] = [];
-  /** True if a branch has changed the facts at a loop's beginning after the loop was walked through. */
+  /** True if a back edge has changed the facts at a loop's start, so that another pass is needed. */
   isOpen = false;
 
   constructor(module: Module, { locals, type }: Body, loops: Map<number, Locals>) {
@@ -194,10 +194,10 @@ class Walk {
 
 const writing = /\.store|\.rmw|^memory\.(copy|fill)$/;
 
-/** True if a function writes to a variable of the module. `data`: what it puts into memory when it is loaded. */
+/** True if a function writes to a static variable. `data`: the ranges of the module's data segments. */
 export function writesStatic(module: Module, body: Body, data: readonly Range[]): boolean {
   const loops = new Map<number, Locals>();
-  // Each round learns more about the values that branches bring back to the beginnings of loops.
+  // Iterates to a fixed point: each pass propagates values along the back edges of loops.
   for (;;) {
     const walk = new Walk(module, body, loops);
     let writes = false;

@@ -35,7 +35,7 @@ const local = (verb: 'get' | 'set' | 'tee', index: number) => [
 type Buffer = {
   readonly at: number;
   readonly records: number;
-  /** Number of records after which a call traps, since it may have no end; with Infinity it never does. */
+  /** Number of records after which a call traps, in case it loops forever. Infinity disables the trap. */
   readonly most?: number;
 };
 /** Default of `most`: the copy takes some nanoseconds for each record. */
@@ -63,7 +63,7 @@ function record(event: number, buffer: Buffer, count: number, address?: number):
   ];
 }
 
-/** The module with recording instructions, and the meaning of the events' numbers. */
+/** The instrumented module, and its events, indexed by the numbers in the records. */
 export function withTrace(module: Module, { steps }: Placed, buffer: Buffer) {
   const events: Event[] = [];
   const bytes = withBodies(module, (body: Body) => {
@@ -98,7 +98,7 @@ export function withTrace(module: Module, { steps }: Placed, buffer: Buffer) {
   return { bytes, events };
 }
 
-/** The remaining records of a call, in the order of a ring, and their total number. */
+/** The records that are still in the ring buffer, in buffer order, and the total number that were made. */
 export function readTrace(memory: WebAssembly.Memory, { at, records }: Buffer) {
   const [made = 0] = new Uint32Array(memory.buffer, at, 1);
   const cells = new Uint32Array(memory.buffer, at + recordsAt, 2 * Math.min(made, records));

@@ -10,7 +10,7 @@ export type Operand = Vector | number;
 type Step = {
   readonly writer: Writer;
   readonly site: string;
-  /** The name of the instruction after the dot, its operands, and the shape before the dot, if any. */
+  /** The part of the instruction's name after the dot. `shape` is from the part before it. */
   readonly operation: string;
   readonly numbers: readonly number[];
   readonly bytes: Uint8Array;
@@ -25,7 +25,7 @@ const maskOf = { f: 'i', i: 'i', F: 'I', I: 'I', v: 'v' } as const;
 const vectorOf = (operand: Operand | undefined): Vector => operand as Vector;
 const localOf = (operand: Operand | undefined): number => operand as number;
 
-/** Applies the corresponding number instruction to each lane. */
+/** Applies the corresponding scalar instruction to each lane. */
 function lanewise({ writer, site, shape, operation, operands }: Step): Vector {
   return writer.make(site, shape, (lane) => {
     for (const operand of operands) writer.push(vectorOf(operand), shape, lane);
@@ -106,7 +106,7 @@ function bitwise(step: Step): Vector {
   });
 }
 
-/** Moves whole lanes, but not bytes within them. */
+/** Splits a shuffle that moves whole lanes. Other shuffles stay vector instructions. */
 function shuffle(step: Step): Vector {
   const { writer, site, numbers, operands } = step;
   const moves = (bytes: number) => {
@@ -181,7 +181,7 @@ function summary({ writer, shape, operation, operands }: Step): undefined {
   }
 }
 
-/** Conversions: the source of each lane, and the instruction; lanes without a source are 0. */
+/** Conversions: the source shape, and the scalar instruction. Result lanes without a source lane are 0. */
 const conversions: Readonly<Record<string, readonly [Shape, string]>> = {
   'f.convert_i32x4_s': ['i', 'f32.convert_i32_s'],
   'f.convert_i32x4_u': ['i', 'f32.convert_i32_u'],
@@ -254,7 +254,7 @@ function absolute(step: Step): Vector {
 
 const order = { min_s: 'lt_s', min_u: 'lt_u', max_s: 'gt_s', max_u: 'gt_u' } as const;
 
-/** Carries out an instruction on lanes; a number that it returns is on the stack. */
+/** Emits a vector instruction lane by lane. Returns a vector result; a scalar result is left on the stack. */
 export function vectorStep(
   writer: Writer,
   { at, opcode: { name, gives }, numbers, bytes }: Instruction,

@@ -14,7 +14,7 @@ import { textOf, verdictOf } from './reading/verdict.ts';
 import { bytes, duration, fileName, short } from './reading/words.ts';
 
 export type BlockView = {
-  /** Most characters in a line. */
+  /** Maximum number of characters in a line. */
   readonly width: number;
   readonly color: boolean;
   /** Time since the run began. */
@@ -23,10 +23,10 @@ export type BlockView = {
 
 type Piece = {
   readonly text: string;
-  /** Pieces with smaller values are left out first when the line is too long, or replaced by their shorter form. */
+  /** Priority. If the line is too long, the piece with the lowest value is replaced by its `brief` form or left out. */
   readonly keep: number;
   readonly brief?: Piece;
-  /** Characters that it may need soon: the next piece should not move. */
+  /** Minimum width reserved for the text, so that the layout does not shift as the text changes. */
   readonly room?: number;
   readonly tint?: string;
 };
@@ -69,7 +69,7 @@ function bar(done: number, width: number): string {
   return '━'.repeat(full) + '─'.repeat(width - full);
 }
 
-/** A sparkline of a number, on a logarithmic scale if possible, since most of the fall comes first. */
+/** A sparkline of `values`, on a logarithmic scale if possible, since most of the decrease happens early. */
 export function sparkline(values: readonly number[], width: number): string {
   const finite = values.filter(Number.isFinite);
   const heights = finite.every((value) => value > 0) ? finite.map(Math.log) : finite;

@@ -16,7 +16,7 @@ export type Logged = {
 /** Job fields left out: shown elsewhere, or without effect on the model. */
 const untold = new Set(['command', 'data', 'test', 'out', 'watched', 'profiled', 'options']);
 
-/** Every value of plain data with its path, without meaningless group names. */
+/** Flattens a job into [path, value] pairs. The group names `input` and `options` are left out of paths. */
 function* leaves(value: object, path: readonly string[] = []): Generator<[string, string]> {
   for (const [name, own] of Object.entries(value) as [string, unknown][]) {
     if (path.length === 0 && untold.has(name)) continue;
@@ -54,7 +54,7 @@ function endingOf({ run: { end, at }, goesOn }: Logged): string {
   return done.converged === null ? 'done' : done.converged ? 'converged' : 'did not converge';
 }
 
-/** Time that each run took to the best value that both have reached. */
+/** Time that each run took to reach the best value that all runs have reached. */
 function timeRow(runs: readonly Logged[]): readonly Row[] {
   const named = runs.map(({ run }, i) => ({ name: `${i}`, run }));
   const metric = commonMetric(named);

@@ -1,9 +1,9 @@
-// A run as lines, one JSON object each: `--log` writes them, the dashboard sends them, and `view` reads them. The
-// lines of a run:
+// The log format of a run, one JSON object per line: `--log` writes it, the dashboard streams it, and `view` reads it.
+// The lines, in order:
 //
-//   begin                 what was asked for, and on which hosts
-//   event …               what hosts said, in the order in which it arrived here
-//   end                   how it ended. A file without this line is of a run that was killed
+//   begin                 the job's settings, and its hosts
+//   event …               the hosts' events, in order of arrival
+//   end                   how the run ended; missing if the run was killed
 import type { Fault } from '../base/errors.ts';
 import type { JobEvent, TrainDone, TrainJob } from '../jobs/job.ts';
 
@@ -14,7 +14,7 @@ export type BeginLine = Moment & {
   readonly kind: 'begin';
   /** Version of Perpetuum. */
   readonly version: string;
-  /** The command line in words; a job of the library has none. */
+  /** The command's arguments; absent for a job started through the library. */
   readonly command?: readonly string[];
   readonly model: string;
   readonly data: readonly string[];
@@ -25,7 +25,7 @@ export type BeginLine = Moment & {
   readonly seed: number;
   /** Threads of each host. */
   readonly threads: number;
-  /** Hosts that report here: all of a `launch`; only this one in a run that something else has started. */
+  /** Hosts that report to this log: all hosts of a `launch`, or only this one if another launcher started the run. */
   readonly hosts: readonly { readonly rank: number; readonly host: string }[];
   readonly consistency: TrainJob['consistency'];
   readonly staleness: number;
@@ -33,7 +33,7 @@ export type BeginLine = Moment & {
   readonly startedAt: string;
 };
 
-/** Events of hosts, without profiles and without events that only matter to a process at the other end of a pipe. */
+/** Events of hosts that are logged. Profiles, and events meant only for the parent process, are excluded. */
 type WatchedEvent = Exclude<
   JobEvent,
   { readonly kind: 'listening' | 'output' | 'profile' | 'saved' | 'finished' }
@@ -41,7 +41,7 @@ type WatchedEvent = Exclude<
 
 export type EventLine = Moment & { readonly rank: number } & (
     | WatchedEvent
-    /** The reason why this host has failed; the last line has the reason of the whole run. */
+    /** Why this host failed. The `end` line has the reason for the whole run. */
     | { readonly kind: 'fault'; readonly fault: Fault }
   );
 
@@ -55,12 +55,12 @@ export type EndLine = Moment & {
 
 export type LogLine = BeginLine | EventLine | EndLine;
 
-/** Lines that come several times a second. They are points of curves, which fewer of them still show. */
+/** Kinds of lines that come several times a second. They are points of curves, so they can be downsampled. */
 export const frequent = new Set<LogLine['kind']>(['load', 'progress', 'schedule', 'status']);
 
-/** Data in the page of a run, or of several. */
+/** The data embedded in the page of one or several runs. */
 export type PageData = {
-  /** The run goes on, and sends its lines. */
+  /** True if the run is still going, and streams its lines. */
   readonly live: boolean;
   readonly runs: readonly { readonly name: string; readonly lines: readonly LogLine[] }[];
 };

@@ -1,5 +1,4 @@
-// Metrics of a run for Prometheus, which asks for them regularly, in its text format. Counts are totals since the run
-// began, as its hosts report them.
+// Metrics of a run in Prometheus's text format. Counters are totals since the run began, as its hosts report them.
 import type { HostStatus } from '../program/events.ts';
 import type { Run } from './reading/run.ts';
 

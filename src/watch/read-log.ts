@@ -66,7 +66,7 @@ function parseLog(text: string, path: string): readonly [BeginLine, ...LogLine[]
   return [first, ...rest];
 }
 
-/** Merges the logs of several hosts that each wrote their own, by the clock of the first. */
+/** Merges the separate logs of several hosts, on the time axis of the first. */
 function merged(logs: readonly (readonly [BeginLine, ...LogLine[]])[]): readonly LogLine[] {
   const [[begin, ...own], ...others] = logs as [(typeof logs)[0], ...typeof logs];
   const more = others.flatMap(([theirs, ...lines]) => {

@@ -1,5 +1,5 @@
-// run.json: the settings of a run, its machine and its files. `perpetuum rerun` repeats the run from it. The same facts
-// begin the log of the run.
+// run.json: the settings of a run, its machine and its files. `perpetuum rerun` repeats the run from it. The log's
+// `begin` line is made from the same facts.
 import { readFile } from 'node:fs/promises';
 import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import type { BeginLine } from './log-line.ts';
 
 declare const PERPETUUM_VERSION: string;
 
-/** Version of run.json's form. */
+/** Format version of run.json. */
 const cardFormat = 1;
 
 /** Names of files in the folder of a run. */
@@ -30,7 +30,7 @@ export type RunCard = {
   readonly cores: number;
   /** ISO 8601, UTC. */
   readonly startedAt: string;
-  /** The command line; a job of the library has none. */
+  /** The command line; absent for a job started through the library. */
   readonly command?: readonly string[];
   readonly folder: string;
   /** The job, with absolute paths. */
@@ -46,7 +46,7 @@ export type RunFacts = Pick<RunCard, 'hosts' | 'command' | 'launch' | 'startedAt
   readonly job: TrainJob;
 };
 
-/** Words of the command line, without secrets in addresses. */
+/** The command's arguments, with credentials removed from URLs. */
 const shownCommand = ({ command }: Pick<RunFacts, 'command'>) =>
   command && { command: command.map(withoutSecrets) };
 

@@ -1,10 +1,10 @@
 // The folder of a run that `--log DIR` names:
 //
-//   run.json          what was asked for, on which data (run-card.ts)
-//   events.jsonl      what happened (log-line.ts); events-R.jsonl: at host R of a run that others
-//                     started, where each host writes for itself
+//   run.json          the job's settings and data (run-card.ts)
+//   events.jsonl      the log (log-line.ts). If another launcher started the run, each host writes
+//                     its own log: events-R.jsonl for rank R
 //   events.out.tfevents…   the same numbers for TensorBoard (tfevents.ts)
-//   run.lock          while it lasts
+//   run.lock          exists while the run lasts
 //
 // A run does not depend on its log: if writing fails, the run goes on without it. A run that fails before it has
 // trained leaves no log, so that the next attempt can use the same name.
@@ -28,7 +28,7 @@ import { Thinner } from './thinner.ts';
 
 const eventsName = (rank: number) => (rank === 0 ? 'events.jsonl' : `events-${rank}.jsonl`);
 
-/** Files that other hosts of the same run may have written already. */
+/** True for files that other hosts of the same run may have written already. */
 const ofOthers = (name: string) =>
   /^run\.(json|lock)|^events(-\d+)?\.jsonl$|^events\.out\.tfevents/.test(name);
 
@@ -76,7 +76,7 @@ function inputsOf({ job }: RunCard): readonly string[] {
   return [...(isProgramPath(model) ? [model] : []), ...pathsOf(job), ...others];
 }
 
-/** Files that are written during the run; the first failure stops all. */
+/** Opens the files that are written during the run. After the first failure, none of them is written any more. */
 function openFiles(paths: readonly string[], fail: (cause: unknown) => void) {
   const streams = paths.map((path) => createWriteStream(path, { flags: 'wx' }));
   let failed = false;
@@ -94,7 +94,7 @@ function openFiles(paths: readonly string[], fail: (cause: unknown) => void) {
   };
 }
 
-/** Writes the card, and again when the hashes of the data are known. */
+/** Writes the card at once, and again when the hashes of the data are known. */
 async function writeCard(folder: string, what: string, { facts, rank }: RunLogOptions) {
   const abort = new AbortController();
   if (rank > 0) return { abort, written: Promise.resolve() };

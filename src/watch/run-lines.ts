@@ -18,7 +18,7 @@ type WatchOptions = {
   readonly nowMs: () => number;
 };
 
-/** Passes the first line on at once; the run begins with the call. */
+/** Emits the `begin` line at once. The run's time is measured from this call. */
 export function watchRun({ facts, listeners, nowMs }: WatchOptions): Watcher {
   const beganMs = nowMs();
   const at = () => Math.round(nowMs() - beganMs) / 1000;

@@ -1,5 +1,5 @@
-// A run for TensorBoard: a file of records, each a protobuf `Event`. `tensorboard --logdir runs` finds
-// the files below a folder by their names.
+// Writes a run for TensorBoard: a file of records, each a protobuf `Event`. `tensorboard --logdir runs` finds the files
+// below a folder by their names.
 //
 //   record  = length (u64), mask(crc32c(length)), event, mask(crc32c(event))        little-endian
 //   Event   = 1: wall time (double)  2: step (int64)  3: file version  5: Summary
@@ -67,7 +67,7 @@ function statusScalars({ rank, atMs, workers, staleness, memoryBytes }: HostStat
   };
 }
 
-/** The lines of a run as records; lines without numbers give none. */
+/** Converts the lines of a run to records. Lines without numbers produce none. */
 export class EventRecords {
   #startedSeconds = 0;
   #speaker = 0;

@@ -1,7 +1,7 @@
-// Selects the lines of a run that are logged, so that the log of a day is not much longer than that of an hour.
-// Status, progress and phases of a schedule come several times a second, and their counts include all earlier ones.
-// So the first lines of a kind are logged, and later one whenever a certain share of the time so far has passed.
-// The latest skipped one is logged at the end.
+// Downsamples the lines of a run, so that the log of a day is not much longer than the log of an hour. Status, progress
+// and schedule lines come several times a second, and their counts are cumulative. So the first lines of each kind are
+// all logged; after that, the interval between logged lines is a fixed share of the elapsed time. The last skipped line
+// is logged at the end.
 import { limits } from '../base/limits.ts';
 import { frequent, type EventLine, type LogLine } from './log-line.ts';
 
@@ -10,7 +10,7 @@ const said = new Set<LogLine['kind']>(['facts', 'log', 'warning']);
 /** The lines of one kind and host. */
 type Stream = { count: number; writtenAt: number; held: EventLine | undefined };
 
-/** Adds the phases of a skipped line to the count of unreported ones. */
+/** Adds the phases of the skipped line `held` to the `skipped` count of `line`. */
 function joined(held: EventLine | undefined, line: EventLine): EventLine {
   if (line.kind !== 'schedule' || held?.kind !== 'schedule') return line;
   return { ...line, skipped: line.skipped + held.skipped + 1 };
@@ -31,7 +31,7 @@ export class Thinner {
     return frequent.has(line.kind) ? this.#sample(line) : [line];
   }
 
-  /** Limits the output of programs that is logged. */
+  /** Caps the total amount of message text in the log. */
   #text(line: EventLine): readonly LogLine[] {
     if (this.#characters > limits.logTextMax) return [];
     this.#characters += JSON.stringify(line).length;

@@ -1,9 +1,9 @@
-// The state of data-parallel runs. It is complete between two passes, where all workers of a host meet so that the
-// first can save or restore it.
+// Saves and restores the state of data-parallel runs. The state is consistent between two passes. There all workers of
+// a host meet at a barrier, and the first worker saves or restores it.
 //
-//   one host, or lock-step    rank 0 has all of it, and hands it out while the others wait
-//   several hosts             each has a part, such as the moments of its own gradients; with staleness, updates are on
-//                             their way, too. The run ends after the pass, is saved, and goes on as a new one: it rests.
+//   one host, or lock-step    rank 0 has the whole state, and takes a snapshot while the others wait
+//   several hosts             each has a part, such as the moments of its own gradients; with staleness, updates are
+//                             also in flight. So the run "rests": it ends after the pass, is saved, and restarts.
 import { assert } from '../../base/assert.ts';
 import type { Parts } from '../../program/passes.ts';
 import { setupOf, type Stage } from '../context.ts';
@@ -15,7 +15,7 @@ const wait = (until: () => boolean): Step => ({ kind: 'wait', why: 'waitingForCl
 
 type Asked = Pick<Stage, 'plan' | 'program'>;
 
-/** The parts of a program's state, and the clocks of its passes; undefined if it cannot be saved. */
+/** The parts of a program's state, and the number of clocks per pass. Undefined if the state cannot be saved. */
 export function keptOf({ plan, program }: Asked) {
   const setup = setupOf(plan);
   const buffers = program.keeps ? program.keeps(setup) : program.own && {};
@@ -28,7 +28,7 @@ export function keptOf({ plan, program }: Asked) {
   return { parts: Object.fromEntries(filled), pass };
 }
 
-/** True if the run rests to be saved. */
+/** True if saving requires the run to end after a pass and continue as a new run ("to rest"). */
 export function rests({ plan, program }: Asked): boolean {
   const { cluster, lockStep, keepEveryMs, scheduled } = plan;
   if (cluster === undefined || keepEveryMs === undefined || scheduled) return false;
@@ -38,7 +38,7 @@ export function rests({ plan, program }: Asked): boolean {
   return !lockStep || Object.keys(kept.parts).some((name) => places.get(name)?.kind !== 'shared');
 }
 
-/** The clock that a run begins with: another number of hosts may have passes of another length. */
+/** The clock at which a run starts. It is derived from the pass, since clocks per pass can vary with the host count. */
 export function firstClock(asked: Asked): number {
   return (asked.plan.resume?.pass ?? 0) * (keptOf(asked)?.pass ?? 0);
 }
@@ -81,7 +81,9 @@ export function openPassKeeping(stage: Stage) {
   };
   const others = Array.from({ length: workers - 1 }, (_, i) => i + 1);
   return {
-    /** Other hosts send updates once all workers of this one have announced their clock: after the state is restored. */
+    /**
+     * Workers announce their clock only after the state is restored: other hosts send updates once all have done so.
+     */
     *restore(): Generator<Step, void> {
       if (thread > 0) {
         announce();

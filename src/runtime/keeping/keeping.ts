@@ -1,24 +1,23 @@
-// Hands out the state of a run between two passes, when it is time to save it, and restores one in the memory of
-// another run.
+// Takes a snapshot of a run's state between two passes when a checkpoint is due, and restores it in another run.
 //
-// Between two passes everything that a run knows is data: tables, buffers that the program names, and a plain object.
-// Scheduled programs say so with `walkPasses` (src/program/passes.ts), others with `keeps`. Private memory of workers,
-// addresses and random generators never outlive a pass, and every process prepares anew what precedes the passes. So a
-// run goes on in another process, on another number of threads, to the same bits.
+// Between two passes the whole state is plain data: tables, buffers that the program names, and a plain object.
+// Scheduled programs declare it with `walkPasses` (src/program/passes.ts), others with `keeps`. Workers' private
+// memory, addresses and random generators never outlive a pass, and every process repeats the setup before the passes.
+// So a run can resume in another process, on another number of threads, with bit-identical results.
 import type { Kept, Parts, PieceSizes, PiecesOf } from '../../program/passes.ts';
 import type { Stage } from '../context.ts';
 import { ownBuffer, stateBytes } from '../own-state.ts';
 import { copyParts, placesOf, repeatValues, targetsOf } from './places.ts';
 import { copyPieces, makePieces } from './spread.ts';
 
-/** Says at the start of a user's program with --checkpoint that there will be no state of it, and what that takes. */
+/** Warns that --checkpoint cannot save a user's program, and says what the program lacks. */
 export function tellUnsaved({ plan, events }: Stage, remedy: string): void {
   if ('builtIn' in plan.program || (plan.cluster?.rank ?? 0) > 0) return;
   const line = `--checkpoint saves nothing of this program: ${remedy}`;
   events.offer({ kind: 'log', line });
 }
 
-/** What the program says of its state after a pass. */
+/** The program's description of its state after a pass. */
 type Taken = Pick<Kept, 'clock' | 'pass' | 'random' | 'state' | 'filed'> & {
   readonly parts: Parts;
   readonly pieces?: PieceSizes | undefined;
@@ -35,7 +34,7 @@ function placeParts(
   const sizes = Object.fromEntries(
     Object.entries(parts).map(([name, { length }]) => [name, length]),
   );
-  // Schedules have all of their state on rank 0, in parts of the same size for any number of hosts.
+  // A scheduled run has all its state on rank 0, and the sizes of the parts do not depend on the number of hosts.
   const repeats = !plan.scheduled && resume.hosts !== (plan.cluster?.size ?? 1);
   for (const target of targetsOf(plan, sizes, { resume, repeats })) {
     const { name, from, bytes, at, filled } = target;
@@ -50,16 +49,16 @@ export function openKeeping(stage: Stage) {
   const { keepEveryMs, resume } = plan;
   const hosts = plan.cluster?.size ?? 1;
   const places = placesOf(plan);
-  /** State of partitions is a part of every state of a schedule; without one the program's parts have it. */
+  /** Scheduled runs always save the partitions' state. In other runs it is already among the program's parts. */
   const ownParts: Parts =
     plan.scheduled && plan.ownState ? { [ownBuffer]: stateBytes(plan.ownState) } : {};
   let keptMs = nowMs();
   const keeps = keep !== undefined && keepEveryMs !== undefined;
-  /** The program has passes: there will be a state. */
+  /** True once the program is known to run in passes, so that it has a state to save. */
   let inPasses = false;
-  /** The run was asked to end, and its last state was handed out since then. */
+  /** True once the final state has been taken, after a request to end the run. */
   let isLast = false;
-  /** True if the state after this pass will be handed out, once that is decided. */
+  /** Cached result of `isDue` for the current pass. */
   let due: boolean | undefined;
 
   const isDue = (): boolean => {
@@ -75,9 +74,9 @@ export function openKeeping(stage: Stage) {
       if (!keeps || inPasses) return;
       tellUnsaved(stage, 'its schedule needs passes, by stepwise and walkPasses');
     },
-    /** A requested end waits for the state of the present pass. */
+    /** A requested end is delayed until the state of the current pass is taken. */
     mayEnd: () => !keeps || !inPasses || isLast,
-    /** Hands the state out when it is due, and when the run is to end. */
+    /** Passes a snapshot to `keep` if one is due or the run was asked to end. */
     passed(take: () => Taken | undefined): void {
       const takes = isDue();
       due = undefined;
@@ -99,7 +98,7 @@ export function openKeeping(stage: Stage) {
       });
       keptMs = nowMs();
     },
-    /** Restores the kept parts; `each` is called for parts that are not in pieces. */
+    /** Restores the saved parts. `each` is called for every part except spread state. */
     restore(each?: Each, piecesOf?: PiecesOf): Kept | undefined {
       inPasses = true;
       if (resume === undefined) return undefined;

@@ -1,5 +1,6 @@
-// Spread state between two passes, when its pieces are at home. Before a state is saved the scheduler's host gets copies of
-// them; pieces of a large state are written to files by the hosts that have them, and read by those that have them then.
+// Saves and restores spread state between two passes, when every piece is on its home host. For a small state, the
+// pieces are copied to the scheduler's host before saving. For a large state, each host writes its own pieces to files,
+// and on resuming each host reads the pieces that it then owns.
 //
 //   scheduler ── copy ─────────────▶ first worker of each host ── its pieces ──▶ the scheduler's host
 //   scheduler ── save │ restore ───▶ first worker of each host ── Filing ──▶ its supervisor, for which it waits
@@ -12,20 +13,20 @@ import type { OpenSharing } from '../sharing.ts';
 import { openSpread } from '../spaces.ts';
 import { unfit } from './places.ts';
 
-/** `room`: bytes of the largest piece of its name. */
+/** `room`: size in bytes of the largest piece with this name. */
 type Piece = Readonly<Record<'piece' | 'bytes' | 'room', number>> & { readonly name: string };
 
-/** A work that the runtime itself does in place of the program's push. `pieces`: for the first worker of a host. */
+/** A task that the runtime runs instead of the program's push. Only a host's first worker gets `pieces`. */
 export type PieceWork = {
   readonly '#pieces': 'copy' | 'save' | 'restore';
   readonly number: number;
   readonly pieces?: readonly Piece[];
 };
 
-/** A piece has a part of its own in a state with files. */
+/** Part name of a piece. In a state saved to files, each piece is a separate part. */
 const partOf = ({ name, piece }: Pick<Piece, 'name' | 'piece'>) => `${name} #${piece}`;
 
-/** The parts of a state by name, with pieces one behind the other: for hosts that read no files while they run. */
+/** Concatenates the pieces of each name into one part, for hosts that cannot read files during a run. */
 export function joinPieces(parts: Kept['parts']): Kept['parts'] {
   const joined = new Map<string, Uint8Array[]>();
   for (const [name, bytes] of Object.entries(parts)) {
@@ -57,7 +58,7 @@ export function openPieceWorks(stage: Stage, sharing: Pick<OpenSharing, 'pass'>)
   let copies: readonly Piece[] = [];
   let filed: Kept['filed'];
 
-  /** Pieces by the host that has them between two passes. */
+  /** Groups the pieces by home host, which holds them between two passes. */
   const byHost = ({ sizes, home }: Spread): readonly (readonly Piece[])[] => {
     const own = hosts.map((): Piece[] => []);
     for (const [name, all] of Object.entries(sizes)) {
@@ -98,7 +99,7 @@ export function openPieceWorks(stage: Stage, sharing: Pick<OpenSharing, 'pass'>)
       for (const { name, piece, bytes, room } of copies) piecesOf(name).make(piece, bytes, room);
       return worksFor('copy', [[], ...pieces.slice(1)]);
     },
-    /** The state was handed out. */
+    /** Drops the copies once the snapshot has been taken. */
     forget(): void {
       for (const { name, piece } of copies) piecesOf(name).drop(piece);
       [copies, filed] = [[], undefined];
@@ -120,11 +121,11 @@ export function openPieceWorks(stage: Stage, sharing: Pick<OpenSharing, 'pass'>)
   };
 }
 
-/** The work of the runtime, if it is one. */
+/** Returns `work` if it is a `PieceWork`, else undefined. */
 export const pieceWorkIn = (work: unknown): PieceWork | undefined =>
   typeof work === 'object' && work !== null && '#pieces' in work ? (work as PieceWork) : undefined;
 
-/** The worker's side. Returns the number of the filing that it has to wait for, if there is one. */
+/** The worker's side. Returns the number of the file request to wait for, if any. */
 export function doPieceWork(
   { file }: Pick<Stage, 'file'>,
   ctx: Pick<PushContext<unknown, unknown>, 'pieces' | 'send'>,

@@ -1,4 +1,4 @@
-// Memory of a run that can be part of its saved state: buffers, dense tables, and what the reducers of tables keep.
+// Memory of a run that can be part of its saved state: buffers, dense tables, and the state of table reducers.
 import { SystemError } from '../../base/errors.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { HeldBytes, Kept, Parts } from '../../program/passes.ts';
@@ -7,11 +7,11 @@ import { bytesOf, ownBuffer, stateBytes } from '../own-state.ts';
 import { partitionsOf, type RunPlan } from '../plan.ts';
 
 export type Place = {
-  /** `shared`: all hosts have the same values when a clock ends. `owned`: each has some rows. `own`: its own values. */
+  /** `shared`: equal on all hosts when a clock ends. `owned`: each host has some rows. `own`: private to each host. */
   readonly kind: 'shared' | 'owned' | 'own';
   readonly at: number;
   readonly bytes: number;
-  /** Byte of the whole part at which this host's part begins. */
+  /** Byte offset of this host's share within the whole part. */
   readonly from: number;
   /** Bytes of the whole part, on all hosts together. */
   readonly whole: number;
@@ -39,7 +39,10 @@ function wholePlace(kind: Place['kind'], at: number, bytes: number): Place {
   return { kind, at, bytes, from: 0, whole: bytes };
 }
 
-/** The state in `ctx.own` of the partitions here; with a schedule, of all partitions: workers share it after each push. */
+/**
+ * The `ctx.own` state of this host's partitions. In scheduled runs it covers all partitions: workers share it after
+ * each push.
+ */
 function ownPlace(plan: RunPlan): Place | undefined {
   const { ownState, buffers, scheduled, workers } = plan;
   const bytes = stateBytes(ownState ?? []);
@@ -52,14 +55,14 @@ function ownPlace(plan: RunPlan): Place | undefined {
   return { kind: 'owned', at: at + from, bytes: here.last - from, from, whole: bytes };
 }
 
-/** Places that belong to every state: tables, their reducers, and what partitions keep. */
+/** Places that every saved state includes: tables, their reducers, and the partitions' own state. */
 export function lastingPlaces(plan: RunPlan): Places {
   const own = ownPlace(plan);
   const places = tablePlaces(plan);
   return own === undefined ? places : new Map([...places, [ownBuffer, own]]);
 }
 
-/** Of a table that is larger than a host, each host has its own rows. */
+/** If a table is too large for one host, each host saves only the rows that it owns. */
 function tablePlace({ at, rows, rowBytes, access, cache }: TablePlan): Place {
   const whole = rows * rowBytes;
   if (cache === undefined) return wholePlace(access === 'owned' ? 'own' : 'shared', at, whole);
@@ -86,7 +89,7 @@ export function placesOf(plan: RunPlan): Places {
   return new Map([...own, ...lastingPlaces(plan)]);
 }
 
-/** Copies bytes in a way that threads and the supervisor can hold without another copy. */
+/** Copies bytes into a SharedArrayBuffer, which passes between threads and supervisor without another copy. */
 export function copyOf({ u8 }: Arena, at: number, bytes: number): Uint8Array {
   const taken = new Uint8Array(new SharedArrayBuffer(bytes));
   taken.set(u8.subarray(at, at + bytes));
@@ -110,7 +113,7 @@ export function copyParts(arena: Arena, places: Places, parts: Parts): Kept['par
   );
 }
 
-/** A program may train in another way on one host than on several. */
+/** The error for a state that does not fit this run: a program may train differently on one host and on several. */
 export function unfit({ hosts }: Kept, { cluster }: Pick<RunPlan, 'cluster'>): SystemError {
   const rule = `the state is of a run on ${hosts} ${hosts === 1 ? 'host' : 'hosts'}`;
   const found = `${cluster?.size ?? 1} would train in another way`;
@@ -122,8 +125,8 @@ export const ownName = (name: string, rank: number): string =>
   rank === 0 ? name : `${name} (rank ${rank})`;
 
 /**
- * Names of the parts that a host goes on with, by plain names: on another number of hosts, those of one of the hosts
- * before.
+ * Maps each plain part name to the saved part that this host resumes from. If the number of hosts has changed, it takes
+ * the parts of the old rank `rank % hosts`.
  */
 export function namesFor(
   parts: object,
@@ -143,8 +146,8 @@ export function namesFor(
 export type Target = Omit<HeldBytes, 'whole'> & { readonly filled: number };
 
 /**
- * Where parts of a state, of so many bytes, belong on this host. With `repeats`, values of a host that has room for
- * more are repeated: on another number of hosts, buffers can have another size.
+ * Where the saved parts, of the given `sizes`, belong on this host. Per-host buffers can change size with the number of
+ * hosts: with `repeats`, their values are cut or repeated to fit.
  */
 export function targetsOf(
   plan: RunPlan,
@@ -156,7 +159,7 @@ export function targetsOf(
     const place = places.get(name);
     const cuts = repeats && place?.kind === 'own';
     if (place === undefined || (place.whole < length && !cuts)) throw unfit(resume, plan);
-    // A run that has rested has the rows of this host alone.
+    // After a rest (see between-passes.ts), the part holds only this host's rows.
     const isWhole = length === place.whole;
     const [from, own] = isWhole ? [place.from, place.bytes] : [0, length];
     const filled = cuts && own > 0 ? place.bytes : own;

@@ -1,4 +1,4 @@
-// Spread state as a part of a small state: its pieces, one behind the other. They are all on this host meanwhile.
+// Stores spread state within a small state by concatenating its pieces. All pieces are on this host at that time.
 import type { Arena } from '../../memory/arena.ts';
 import type { Kept, PieceSizes } from '../../program/passes.ts';
 import type { RunPlan } from '../plan.ts';
@@ -7,7 +7,7 @@ import { unfit } from './places.ts';
 
 const totalOf = (sizes: readonly number[]) => sizes.reduce((sum, bytes) => sum + bytes, 0);
 
-/** Calls `each` with every piece, its place in the part, and its bytes. */
+/** Calls `each` with every piece, its offset in the part, and its size. */
 function walk(
   sizes: readonly number[],
   each: (piece: number, from: number, bytes: number) => void,
@@ -19,7 +19,7 @@ function walk(
   });
 }
 
-/** Copies them in a way that threads and the supervisor can hold without another copy. */
+/** Copies the pieces into SharedArrayBuffers, which pass between threads and supervisor without another copy. */
 export function copyPieces(arena: Arena, plan: RunPlan, all: PieceSizes): Kept['parts'] {
   const spread = openSpread(arena, plan);
   return Object.fromEntries(
@@ -34,13 +34,13 @@ export function copyPieces(arena: Arena, plan: RunPlan, all: PieceSizes): Kept['
   );
 }
 
-/** Makes the pieces that a state has, unless the program has, and returns it with its other parts. */
+/** Restores the pieces of a state, allocating any that the program has not made. Returns the state without them. */
 export function makePieces(
   arena: Arena,
   plan: RunPlan,
   { resume, pieces }: { readonly resume: Kept; readonly pieces: PieceSizes },
 ): Kept {
-  // Others come from their files.
+  // The pieces of a large state are read from files instead.
   if (resume.filed !== undefined) return resume;
   const spread = openSpread(arena, plan);
   for (const [name, sizes] of Object.entries(pieces)) {

@@ -9,10 +9,10 @@ import { readModule } from '../../wasm/module.ts';
 import { copiesInBulk, recordedKernel } from '../../wasm/recorded.ts';
 import { traceBytes } from '../../wasm/trace.ts';
 
-/** Most memory accesses of a call that are recorded. */
+/** Maximum number of memory accesses recorded per call. */
 const records = 2 ** 19;
 
-/** Opens counting forms of the kernels of `module`, whose data lies in the arena. */
+/** Opens instrumented copies of the kernels of `module`. Their data is in the arena. */
 export function openCounting(
   module: WebAssembly.Module,
   arena: Arena,
@@ -23,7 +23,7 @@ export function openCounting(
     if (code === undefined) return undefined;
     const read = readModule(code);
     if (copiesInBulk(read, name)) return undefined;
-    // A full arena ends the profile of the kernels, not the run.
+    // If the arena is full, counting is skipped and the run continues.
     at ??= attempt(() => arena.allocate(traceBytes(records)));
     if (at === undefined) return undefined;
     const { call, workIn } = recordedKernel(read, name, { memory: arena.memory, at, records });

@@ -1,8 +1,8 @@
-// Decides when to find out whom a wait is for. Finding out takes longer than a short wait, so it is done only so
-// often that it takes a small share of the time. Pure.
+// Rate-limits the lookup of which thread a wait is for. The lookup takes longer than a short wait, so it is held to a
+// small share of the time. Pure.
 
 const share = 0.002;
-/** Longest time that counts as the cost of finding out: in a longer one the thread was paused. */
+/** Cap on the measured cost of a lookup: a longer time means that the thread was paused. */
 const costMsMax = 0.05;
 
 export class Naming {

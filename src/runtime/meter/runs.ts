@@ -1,9 +1,9 @@
-// Samples in order of time, as pairs: a node of the stack tree, and its microseconds. Pure.
+// Run-length encoded samples in time order. Each run is a pair: a node of the stack tree, and its microseconds. Pure.
 
 /** Longest run: it fits an i32. */
 const usMax = 2 ** 30;
 
-/** Adds a run; the same node again only extends the last one. */
+/** Appends a run, or extends the last run if it has the same node. */
 export function addRun(runs: number[], node: number, us: number): void {
   for (let left = Math.round(us); left > 0; left -= usMax) {
     const part = Math.min(left, usMax);
@@ -13,7 +13,7 @@ export function addRun(runs: number[], node: number, us: number): void {
   }
 }
 
-/** Halves the number of runs: of two neighbours, the longer one gets the time of both. */
+/** Halves the number of runs by merging neighbours: the longer run of each pair gets the time of both. */
 export function halveRuns(runs: readonly number[]): number[] {
   const fewer: number[] = [];
   for (let i = 0; i < runs.length; i += 4) {

@@ -1,8 +1,7 @@
-// Samples the stack of the thread that it is opened on, with V8's profiler. The profiler takes some 20 ms to start,
-// as V8 first lists all functions. So it starts in the thread's first wait, or when the thread has worked long enough
-// to be worth the start; until then the lane shows the thread's own reports. A long run is sampled in chapters: each
-// is merged before the next begins, which bounds the memory. When there are too many samples, they are taken less
-// often.
+// Samples the current thread's stack with V8's profiler. The profiler takes some 20 ms to start, as V8 first lists all
+// functions. So it starts during the thread's first wait, or once the thread has worked long enough to justify the
+// cost. Until then the thread's lane shows the activities that it reports itself. A long run is sampled in chapters,
+// each merged before the next begins, which bounds the memory. With too many samples the sampling rate is halved.
 import { Session, type Profiler } from 'node:inspector';
 import { limits } from '../../base/limits.ts';
 import { Stacks } from './stacks.ts';
@@ -22,7 +21,7 @@ export type Thread = {
 export type Sampler = {
   /** Called while no stacks are sampled: reports the thread's activity since the last call. */
   passed(now: Moment, what: () => string): void;
-  /** Starts the profiler when that is due, and ends a chapter that is long enough; else returns at once. */
+  /** Starts the profiler, or begins a new chapter, if either is due. Otherwise returns at once. */
   turn(nowMs: number): readonly Pause[];
   end(nowMs: number): { samples: Samples; pauses: readonly Pause[] };
 };
@@ -38,7 +37,7 @@ export type SamplerOptions = {
 };
 
 const none: readonly Pause[] = [];
-/** Shortest piece of a lane without stacks. */
+/** Shortest interval recorded in a lane while the profiler is off. */
 const passMsMin = 1;
 
 /** Starts V8's profiler on this thread; `begin` and `stop` enclose a chapter. */

@@ -1,7 +1,7 @@
 // Samples of a thread's stack from V8, merged into one tree and one sequence in time. Pure.
 //
-//   V8    profile ─┐   frames of kernels get their names, those of the meter go, garbage collection
-//   V8    profile ─┼─▶ stands on what it interrupted, a wait says whom for
+//   V8    profile ─┐   kernel frames are named, meter frames are dropped, garbage collection
+//   V8    profile ─┼─▶ goes under the frame that it interrupted, a wait names what it waits for
 //                      runs: node 3 for 1.0 ms, node 7 for 5.1 ms, …
 import type { Profiler } from 'node:inspector';
 import { limits } from '../../base/limits.ts';
@@ -16,7 +16,7 @@ const plain = (name: string): Frame => [name, '', 0, 0];
 const garbage = plain('garbage collection');
 const idle = plain('idle');
 
-/** The compiler of kernels names a function by its file: `folder/file/f32_dot`. */
+/** The kernel compiler prefixes a function's name with its file: `folder/file/f32_dot`. */
 function kernelFrame(name: string): Frame {
   const slash = name.lastIndexOf('/');
   const file = slash < 0 ? 'WebAssembly' : `${name.slice(0, slash)}.ts`;
@@ -42,7 +42,7 @@ export class Stacks {
     this.#hidden = hidden;
   }
 
-  /** Adds a profile that follows the previous ones; `gap` names the time since then. Returns the pauses in it. */
+  /** Appends a profile and returns the pauses in it. `gap` labels the time since the previous profile. */
   add(profile: Profiler.Profile, waits: readonly Wait[], gap: string): readonly Pause[] {
     const { samples = [], timeDeltas = [] } = profile;
     const own = this.#convert(profile);
@@ -79,12 +79,12 @@ export class Stacks {
     return this.#endUs / 1000;
   }
 
-  /** Time until `toMs` without a profile; `gap` names it. */
+  /** Records the time until `toMs`, which has no profile, under the label `gap`. */
   pass(toMs: number, gap: string): void {
     this.#run(this.#child(0, plain(gap)), toMs * 1000 - this.#endUs);
   }
 
-  /** Halves the runs if there are more than may be kept. Returns true then: the sampler is to take fewer samples. */
+  /** Halves the runs if they exceed the limit. Returns true if so: the sampler should then sample less often. */
   thin(): boolean {
     if (this.#runs.length <= 2 * limits.profileRunsMax) return false;
     this.#runs = halveRuns(this.#runs);
@@ -121,7 +121,7 @@ export class Stacks {
     return this.#child(parent, [name, url, lineNumber + 1, columnNumber + 1]);
   }
 
-  /** The node of `frame` on `parent`; the parent itself when the tree is full. */
+  /** Finds or creates the child of `parent` for `frame`. Returns `parent` if the tree is full. */
   #child(parent: number, frame: Frame): number {
     const name = frame.join('\0');
     let number = this.#frameNumbers.get(name);

@@ -1,5 +1,5 @@
-// The meter of a thread in a profiled run: follows the thread's activities, and reports them at the end to the host
-// that asks. Only such threads load this file; it adds nothing to the kernels of others.
+// The meter of a thread in a profiled run: records the thread's activities, and reports them when the host asks at the
+// end. Only profiled threads load this file, so it adds no overhead to other runs.
 //
 //   kernels ─ kernel-meter ─┐
 //   control, lock, tasks ───┼─ time-sheet ─┐
@@ -27,16 +27,16 @@ export type Metering = ThreadName & {
   readonly slots: SharedArrayBuffer;
   /** Start of the thread, by the machine's clock in milliseconds. */
   readonly startedMs: number;
-  /** Channel on which the host asks for profiles; it asks all threads that end at the same time. */
+  /** Channel on which the host asks for profiles. All threads that end together share it. */
   readonly channel: string;
   /** i32: number of threads that have opened a meter on `channel`. */
   readonly opened: SharedArrayBuffer;
 };
 
-/** The followed parts of an actor's run. */
+/** Instrumented versions of what an actor uses during a run. */
 export type Followed = {
   readonly control: Control;
-  /** The mailbox calls this with the host that its own host waits for. */
+  /** The mailbox calls this to report which other host this host is waiting for. */
   readonly onStanding?: (standing: {
     readonly clocks: readonly number[];
     readonly waitsFor: number | undefined;
@@ -64,7 +64,7 @@ const causes: Readonly<Record<Activity, Cause>> = {
   waitingForWork: 'waiting',
 };
 
-/** Default cause of time on a thread without other activities. */
+/** Default cause for each role: time counts for it when no other activity is reported. */
 const natures: Readonly<Record<ThreadRole, Cause>> = {
   worker: 'other',
   scheduler: 'other',
@@ -78,9 +78,9 @@ const idling: ReadonlySet<ThreadRole> = new Set(['mailbox', 'supervisor']);
 
 /** A thread that repeats the same step reads the clock once in this many steps. */
 const stepsEach = 256;
-/** Interval at which the lane of a silent thread is continued. */
+/** Interval at which a timer extends the lane of a thread that reports nothing. */
 const passMs = 200;
-/** Time without another request after which a thread has finished reading. */
+/** A thread that gets no further request for this long is taken to have finished loading. */
 const restMs = 2;
 
 /** The machine's clock, which all its processes and V8's samples use. */
@@ -89,7 +89,7 @@ export const machineMs = () => Number(process.hrtime.bigint()) / 1e6;
 /** Difference between the machine's clock and the thread's own, which is quicker to read. */
 function aheadMs(): number {
   let best = { tookMs: Infinity, aheadMs: 0 };
-  // Keeps the quickest of several readings: another thread may have run in the middle of the others.
+  // Keeps the quickest of several readings: a slow one may have been interrupted by another thread.
   for (let i = 0; i < 8; i++) {
     const [from, now, to] = [performance.now(), machineMs(), performance.now()];
     if (to - from < best.tookMs) best = { tookMs: to - from, aheadMs: now - (from + to) / 2 };
@@ -97,10 +97,10 @@ function aheadMs(): number {
   return best.aheadMs;
 }
 
-/** Channel on which threads answer the questions of `channel`. */
+/** Name of the channel that carries the replies to requests on `channel`. */
 export const answersOf = (channel: string) => `${channel} answers`;
 
-/** Opens the meter of the calling thread, which answers the host when that asks. */
+/** Opens the calling thread's meter, and sends its profile when the host asks for it. */
 export function answerMeter(metering: Metering): ThreadMeter {
   const number = Atomics.add(new Int32Array(metering.opened), 0, 1);
   // Loaders have no numbers of their own, and are numbered here.
@@ -116,7 +116,7 @@ export function answerMeter(metering: Metering): ThreadMeter {
   return meter;
 }
 
-/** Follows the calling thread in time: its activities, and the stacks that V8 samples. */
+/** Records the calling thread's timeline (its "lane"): its activities, and the stacks that V8 samples. */
 function openLane(
   { role, number, startedMs }: Pick<Metering, 'role' | 'number' | 'startedMs'>,
   { nowMs, meter }: { nowMs(): number; readonly meter: KernelMeter },
@@ -154,7 +154,7 @@ function openLane(
     if (cause !== sheet.cause || steps % stepsEach === 0) enter(cause);
   };
   enter(nature);
-  /** Timers run when the thread is idle; then it reports nothing by itself. */
+  /** Called by timers, which fire only while the thread is idle and so reports nothing itself. */
   const rest = () => {
     rests = true;
     enter(sheet.cause);
@@ -178,7 +178,7 @@ function openLane(
   };
 }
 
-/** Wraps the control of a thread that computes: its activities and waits enter the lane. */
+/** Wraps a computing thread's control so that its activities and waits are recorded in the lane. */
 function followActivities(
   control: Control,
   { enter, step }: ReturnType<typeof openLane>,
@@ -236,7 +236,7 @@ export function openThreadMeter(metering: Omit<Metering, 'channel' | 'opened'>):
       return meter.watch(kernels, { own: true, slotOf, countingOf: openCounting(module, arena) });
     },
     follow(control, plan, thread) {
-      /** A lock that is free at once costs nothing here. */
+      /** Called only when the lock is contended, so a free lock has no metering overhead. */
       const sleep: Control['sleep'] = (cell, seen) => {
         const fromMs = nowMs();
         control.sleep(cell, seen);

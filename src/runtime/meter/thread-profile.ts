@@ -38,19 +38,19 @@ export type ThreadName = {
   readonly number: number;
 };
 
-/** [name, file or URL, line, column], both from 1; 0: none. */
+/** Line and column count from 1; 0 means unknown. */
 export type Frame = readonly [name: string, url: string, line: number, column: number];
 
 /** Stacks as a tree, and their times. */
 export type Samples = {
   readonly frames: readonly Frame[];
-  /** i32 pairs: the parent of node n, before it, and its frame. The root is node 0, parent −1. */
+  /** One i32 pair per node: its parent, which comes earlier, and its frame. The root is node 0, with parent −1. */
   readonly nodes: Uint8Array;
-  /** i32 pairs, one after the other in time: a node, and its microseconds. */
+  /** i32 pairs in time order: a node, and its microseconds. */
   readonly runs: Uint8Array;
 };
 
-/** One event for each thread, before the end of its host. */
+/** Each thread sends one such event before its host ends. */
 export type ThreadProfile = ThreadName & {
   readonly kind: 'profile';
   /** Milliseconds since all hosts of the run were connected; negative: before that. */

@@ -50,7 +50,7 @@ export class TimeSheet {
   #since: Moment;
   #waitingSinceMs = 0;
 
-  /** `nature`: default cause of time on a thread without other activities. The sheet begins with `starting`. */
+  /** `nature`: the default cause, for time without another activity. The sheet starts in `starting`. */
   constructor(nature: Cause, now: Moment) {
     this.#nature = nature;
     this.#since = now;
@@ -70,9 +70,9 @@ export class TimeSheet {
     return this.#causes.waiting;
   }
 
-  /** From now on time counts for `cause`; for a wait, `whom` names the awaited one. */
+  /** Counts time towards `cause` from `now` on. For a wait, `whom` names what is awaited. */
   enter(cause: Cause, now: Moment, whom = unnamed): void {
-    // A thread that is still busy at a later check was waited for from the beginning.
+    // If a later lookup names the awaited thread, the whole wait so far is attributed to it.
     const isOpen = this.#whom === others || this.#whom === unnamed;
     if (cause === 'waiting' && this.#cause === cause && isOpen) this.#whom = whom;
     this.#pass(now);
@@ -117,7 +117,7 @@ export class TimeSheet {
     return { causes: this.#causes, waits: waits.sort((a, b) => b.ms - a.ms) };
   }
 
-  /** Attributes unchecked waits to the same threads as checked ones. */
+  /** Distributes the time of unnamed waits over the named threads, in proportion to their times. */
   #namedWaits(): readonly (readonly [string, number])[] {
     const ms = this.#waits.get(unnamed) ?? 0;
     const named = [...this.#waits].filter(([whom]) => whom !== unnamed);

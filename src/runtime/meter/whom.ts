@@ -1,10 +1,10 @@
-// Describes whom an actor waits for, by the host's shared words.
+// Names the thread or host that an actor waits for, from the host's shared control words.
 import type { Awaited } from '../../program/events.ts';
 import type { Control } from '../../tables/control.ts';
 import type { RunPlan } from '../plan.ts';
 import { awaitedBy, doings, type ThreadState } from '../waiting.ts';
 
-/** Nobody can be named yet. */
+/** Placeholder while no particular thread or host can be named. */
 export const others = 'others';
 
 function textOf(awaited: Awaited | undefined): string {

@@ -1,15 +1,14 @@
-// Bytes of a record, written one after the other and read back in the same order: small numbers, a
-// byte each where they are below 128.
+// Writes and reads the numbers of a record as varints: one byte for a number below 128.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 
-/** The error of a record that has no more room. */
+/** The error for a record that is full. */
 export function recordFull(what: string): SystemError {
   const rule = `a record has room for ${limits.recordBytes} ${what} of a host`;
   return new SystemError('ERR_LIMIT', `${rule}: record fewer --passes, or a larger --batch-size`);
 }
 
-/** The error of a replay that does not follow its record. */
+/** The error for a replay that diverges from its record. */
 export function diverged(where: string, what: string): SystemError {
   const next = 'the data, the program or the record are not what they were when it was recorded';
   return new SystemError('ERR_PROGRAM', `the replay diverged at ${where}: ${what}\n${next}`);
@@ -58,7 +57,7 @@ export class ByteReader {
     this.#bytes = bytes;
   }
 
-  /** Place of the next number. */
+  /** Byte offset of the next number. */
   get at(): number {
     return this.#at;
   }
@@ -78,7 +77,7 @@ export class ByteReader {
     return undefined;
   }
 
-  /** The next number, without moving on. */
+  /** The next number, without consuming it. */
   peek(): number | undefined {
     const at = this.#at;
     const value = this.read();

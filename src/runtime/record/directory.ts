@@ -1,5 +1,5 @@
-// A record on disk, a folder for each host: record.json has the job and its end, and record.bin has the tapes, one
-// behind the other.
+// A record on disk, with one folder per host: record.json holds the job and its outcome, and record.bin the
+// concatenated tapes.
 import { createHash } from 'node:crypto';
 import { constants } from 'node:fs';
 import { access, readdir, readFile, stat } from 'node:fs/promises';
@@ -10,10 +10,10 @@ import { writeFailure } from '../../data/written/failure.ts';
 import { makeFolder, writeWhole } from '../../data/written/file.ts';
 import type { RunRecord } from './run-record.ts';
 
-/** Version of record.json's form. */
+/** Format version of record.json. */
 const formatVersion = 1;
 
-/** Place of a tape in record.bin. */
+/** Byte range of a tape in record.bin. */
 type Piece = readonly [from: number, to: number];
 type RunPlace =
   | { readonly kind: 'plain'; readonly scheduled: boolean }
@@ -24,12 +24,12 @@ type RunPlace =
       readonly inputs: Piece | null;
     };
 
-/** Facts of a host about its run. `Job` is the job as it was given. */
+/** A host's metadata about its run. `Job` is the job as the user gave it. */
 export type RecordCard<Job> = {
   readonly version: string;
   readonly variant: string;
   readonly rank: number;
-  /** Worker threads of all hosts. */
+  /** Number of worker threads on each host. */
   readonly threads: readonly number[];
   readonly job: Job;
   readonly files: readonly { readonly path: string; readonly bytes: number }[];
@@ -55,7 +55,7 @@ export function sizesOf(paths: readonly string[]): Promise<RecordCard<never>['fi
   return Promise.all(paths.map(async (path) => ({ path, bytes: (await stat(path)).size })));
 }
 
-/** A folder that records can be written to. @throws ERR_CONFIG, ERR_LIMIT */
+/** Creates the folder for records and checks that it is writable. @throws ERR_CONFIG, ERR_LIMIT */
 export async function checkRecord(directory: string): Promise<void> {
   refuseAddress(directory, `--record ${directory}`, 'name a folder');
   try {

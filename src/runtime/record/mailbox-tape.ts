@@ -1,12 +1,12 @@
-// Inputs of a host's member, in order: the member's decisions depend only on them. Where the member itself checks its
-// surroundings (progress of the workers, free room), the result of the check follows the input.
+// Records and replays the inputs of a host's member (src/mailbox/member.ts) in order: its decisions depend only on
+// them. When the member polls something (progress of the workers, free space), the result is recorded after the input.
 //
 //   tape = numbers: kind + 8 · operand
 import { ByteReader, ByteWriter, diverged } from './bytes.ts';
 
 const kinds = ['clock', 'packet', 'want', 'room', 'idle', 'no', 'yes', 'folded'] as const;
 export type TapeKind = (typeof kinds)[number];
-/** `operand`: a clock, the rank of a peer, the number of a worker; 0 where there is none. */
+/** `operand`: a clock, a peer's rank or a worker's number; 0 if the kind has no operand. */
 export type TapeEntry = { readonly kind: TapeKind; readonly operand: number };
 
 export type MailboxTape = {
@@ -32,7 +32,7 @@ export type MailboxPlayer = {
   /** The next entry; undefined at the end. */
   peek(): TapeEntry | undefined;
   take(kind: TapeKind): TapeEntry;
-  /** Describes the place on the tape, for messages. */
+  /** Describes the current position on the tape, for error messages. */
   where(): string;
 };
 

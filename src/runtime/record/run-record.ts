@@ -1,4 +1,4 @@
-// Facts that a host records of a run, except those that are the same in every run of the job.
+// What a host records of a run: only the facts that can differ between runs of the same job.
 import { SystemError } from '../../base/errors.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { AnyProgram } from '../../program/program.ts';

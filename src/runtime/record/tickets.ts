@@ -5,7 +5,7 @@ import { controlIndex, controlLine } from '../../memory/layout.ts';
 import type { TableLock } from '../../tables/lock.ts';
 import { recordFull } from './bytes.ts';
 
-/** Room for tickets in a host's memory. */
+/** The buffer for tickets in a host's memory. */
 export type TicketRoom = { readonly at: number; readonly bytes: number };
 
 const cell = controlIndex(controlLine.ticket);

@@ -1,5 +1,5 @@
-// Decisions of a worker that depend on shared memory, other than under the table lock: the tables that it asks
-// other hosts for, and their adapted staleness. A recording writes them down, a replay takes them from the tape.
+// Records and replays the decisions that a worker makes from shared memory outside the table lock: which tables it
+// requests from other hosts, and its adaptive staleness bound.
 //
 //   tape = for each push: tables asked for (bits) · staleness + 1     for each clock: check sum
 import { ByteReader, ByteWriter, diverged } from './bytes.ts';
@@ -15,7 +15,7 @@ export type WorkerTape = {
   /** True in a replay: the worker then waits for nothing, and yields before it takes the table lock. */
   readonly plays: boolean;
   ask(find: () => Asked): Asked;
-  /** A sample of the deltas of a clock. */
+  /** Records or verifies a checksum over a sample of a clock's deltas. */
   check(clock: number, sum: number): void;
   /** The recorded bytes. */
   bytes(): Uint8Array;
@@ -36,7 +36,7 @@ export function recordWorker(): WorkerTape {
   };
 }
 
-/** `name` is the owner of the tape: rank 1, worker 0. */
+/** `name` identifies the tape's worker in messages, such as "rank 1, worker 0". */
 export function playWorker(bytes: Uint8Array, name: string): WorkerTape {
   const reader = new ByteReader(bytes);
   const next = (): number => {

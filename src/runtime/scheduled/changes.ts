@@ -1,5 +1,5 @@
-// The scheduler's access to tables. It reads and writes them in place. It folds its own changes and those of the
-// workers: no other thread folds.
+// The scheduler's access to tables, which it reads and writes in place. It folds both its own deltas and the workers'
+// deltas: no other thread folds.
 import { openDeltaLog } from '../../tables/delta-log.ts';
 import { fold, wholeTable } from '../../tables/fold.ts';
 import type { Bounds } from '../bounds.ts';

@@ -1,5 +1,5 @@
-// The context of a program's schedule: what `startSchedule`, `schedule` and `pull` receive. It is one object for the
-// whole run; the clock behind it is the one that is being scheduled or pulled.
+// The context that `startSchedule`, `schedule` and `pull` receive. One object serves the whole run; its `clock` is the
+// clock that is being scheduled or pulled.
 import { resumePrng, type Prng } from '../../base/prng.ts';
 import { pushPrng } from '../../base/push-prng.ts';
 import { atOnce } from '../../program/module.ts';
@@ -33,7 +33,7 @@ function openRandomness(seed: number) {
 
 type Clocks = {
   now(): number;
-  /** Goes on at the clock of a resumed run. */
+  /** Skips to the clock at which a resumed run continues. */
   jumpTo(clock: number): void;
 };
 
@@ -141,7 +141,7 @@ export function openScheduleContext(stage: Stage, clocks: Clocks) {
     workers: ctx.workers,
     auditedPairs: () => watch.auditedPairs,
     foldOwn,
-    /** The works that the program hands out next. */
+    /** Calls the program's `schedule` for the next work items. */
     schedule: () => within(() => atOnce(program.schedule?.(ctx), 'schedule')),
     /** Bytes that all hosts must have before the next work. */
     shared: () => sharing.take(),

@@ -20,16 +20,16 @@ import type { Stage } from '../context.ts';
 export type Heard = Pick<Report, 'partial' | 'pushMs'>;
 
 export type Workers = {
-  /** Hands work w to worker w, when all hosts have the shared bytes. */
+  /** Sends `works[w]` to worker w, once all hosts have the shared bytes. */
   send(works: readonly unknown[], clock: number, shared: readonly (Shared | Passed)[]): void;
   /** The reports of the first `count` workers, in worker order; undefined until all are there. */
   heard(count: number, clock: number): readonly Heard[] | undefined;
   end(clocks: number, shared: readonly (Shared | Passed)[]): void;
-  /** True when the rings have taken all messages. */
+  /** True once all messages have been written to the rings. */
   isSaid(): boolean;
 };
 
-/** Messages that a ring has not taken yet, in order. */
+/** Queues messages that do not fit into the ring yet. */
 function backlog<M>(ring: Sender<M>) {
   const waiting: M[] = [];
   return {
@@ -37,7 +37,7 @@ function backlog<M>(ring: Sender<M>) {
     get isEmpty() {
       return waiting.length === 0;
     },
-    /** True when the ring has taken something. */
+    /** Returns true if any message was written to the ring. */
     flush(): boolean {
       const before = waiting.length;
       while (waiting.length > 0 && ring.offer(waiting[0]!)) waiting.shift();
@@ -46,7 +46,7 @@ function backlog<M>(ring: Sender<M>) {
   };
 }
 
-/** Reports by the clock of their work: with several clocks in flight, they arrive in any order. */
+/** Groups reports by clock: with several clocks in flight, they arrive in any order. */
 function createReports() {
   const byClock = new Map<number, Map<number, Heard>>();
   return {

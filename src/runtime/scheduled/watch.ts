@@ -1,5 +1,5 @@
-// Observes a schedule: events of its phases for watchers, and the auditor of a run with --audit. The program
-// reports the beginning and end of phases; nothing here affects the run.
+// Observes a schedule: emits phase events for watchers, and runs the auditor under --audit. The program reports the
+// beginning and end of phases; nothing here affects the run.
 import { limits } from '../../base/limits.ts';
 import { createScheduleAuditor } from '../../schedule/auditor.ts';
 import type { Stage } from '../context.ts';

@@ -24,7 +24,7 @@ export function scheduledWorker(stage: Stage): Loop<WorkerSummary> {
   let clocks = 0;
 
   const wait = (until: () => boolean): Step => ({ kind: 'wait', why: 'waitingForWork', until });
-  /** Waits until the ring has room. */
+  /** Sends a message, waiting until the ring has space for it. */
   const say = (said: Said) => wait(() => reports.offer(said));
   function* steps(): Generator<Step, void> {
     for (;;) {

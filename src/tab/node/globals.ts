@@ -1,14 +1,11 @@
-// Globals of Node that the library uses. The build imports them wherever one is used, so the page's own stay as they are.
+// Node globals that the library uses. The build imports them where needed, so the page's globals are untouched.
 export { Buffer } from 'buffer';
 
 type Soon = (call: () => void) => void;
 type Page = { readonly setImmediate?: Soon; readonly console: { warn(text: unknown): void } };
 const page = globalThis as unknown as Page;
 
-/**
- * Calls functions by messages to the own thread. Such messages arrive after waiting events, and sooner than a timer
- * ends.
- */
+/** Emulates `setImmediate` with a MessageChannel: a message arrives after pending events, but sooner than a timer. */
 function byMessages(): Soon {
   const { port1, port2 } = new MessageChannel();
   const waiting: (() => void)[] = [];

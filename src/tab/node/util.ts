@@ -1,6 +1,6 @@
 type Answer<T> = (error: Error | null, value: T) => void;
 
-/** Makes a promise of a function whose last argument is called with its result. */
+/** Turns a function that takes a Node-style callback into one that returns a promise. */
 export const promisify =
   <A extends readonly unknown[], T>(call: (...given: [...A, Answer<T>]) => void) =>
   (...given: A): Promise<T> =>

@@ -1,6 +1,6 @@
 type Answer = (error: Error | null, bytes: Buffer) => void;
 
-/** Compresses the numbers of ratings that a model of them is saved with. */
+/** Needed for the rating counts that are saved with a matrix factorization model. */
 export function deflate(bytes: Uint8Array, answer: Answer): void {
   const packed = new Blob([Uint8Array.from(bytes)]).stream();
   const through = packed.pipeThrough(new CompressionStream('deflate'));

@@ -1,5 +1,5 @@
-// The page "drop your table, get a model": a worker learns from the table, and the page shows what it says. The worker is
-// in the page, which asks no server.
+// The page "drop your table, get a model": a worker trains on the table, and the page shows the results. The worker's
+// script is embedded in the page, which makes no network requests.
 import { openAny } from '../../anywhere/all-models.ts';
 import { download, onTable } from '../../anywhere/page/files.ts';
 import { neededColumns, tableIn } from '../../anywhere/page/predictions.ts';
@@ -93,7 +93,7 @@ function qualityPart({ found, guess, finds, bars, doubts }: Outcome): HTMLElemen
   );
 }
 
-/** The model as a folder in a zip file, and as a page to hand over. */
+/** Download buttons: the model as a zipped folder, and as a standalone page to share. */
 function modelPart({ files, isGuess, page }: Outcome, name: string): HTMLElement {
   const entries = Object.entries(files).map(([file, own]) => [`${name}/${file}`, own] as const);
   const save = () => download(`${name}.zip`, 'application/zip', zipOf(Object.fromEntries(entries)));
@@ -119,7 +119,7 @@ function modelPart({ files, isGuess, page }: Outcome, name: string): HTMLElement
 
 const folderOf = (label: string) => label.replace(/[^\p{L}\p{N}_-]+/gu, '-') || 'model';
 
-/** The predictions for the rows of the table. A table without names of columns has none. */
+/** The predictions for the table's rows. Omitted if the table has no column names. */
 async function predictionsPart({ files }: Outcome, task: Task): Promise<readonly HTMLElement[]> {
   const card = JSON.parse(files['model.json']) as { readonly facts: { readonly schema: Schema } };
   const { schema } = card.facts;
@@ -144,7 +144,7 @@ async function show(outcome: Outcome, task: Task): Promise<void> {
       ?.append(button({ class: 'more' }, other, 'Predict numbers, not classes'));
   }
   const decides = h('div');
-  // Markup of the worker, which escapes all texts of the table.
+  // Safe as HTML: the worker escapes all text from the table.
   decides.innerHTML = outcome.decides;
   const card = JSON.parse(outcome.files['model.json']) as { facts: { schema: Schema } };
   const label = card.facts.schema.label?.name ?? '';

@@ -5,7 +5,7 @@ import type { ModelFiles } from '../../models/contract/weights.ts';
 export type PageData = {
   /** The script of the worker. */
   readonly worker: string;
-  /** A table to try. */
+  /** A sample table. */
   readonly sample: string;
 };
 
@@ -17,7 +17,7 @@ export type Task = {
   readonly label: string | undefined;
   /** Columns to leave out, by their numbers in the file. */
   readonly without: readonly string[];
-  /** `auto`: classes, or numbers, as the column looks. */
+  /** `auto`: classification or regression, chosen from the column's values. */
   readonly predicts: 'auto' | 'regression';
 };
 
@@ -33,14 +33,14 @@ export type Outcome = {
   readonly doubts: readonly string[];
   /** The model is no better than the plain guess. */
   readonly isGuess: boolean;
-  /** The predicted classes could also be meant as numbers. */
+  /** True if the class labels could also be treated as numbers. */
   readonly mayBeNumbers: boolean;
   /** Heading of the cards. */
   readonly about: string;
-  /** Markup: a card for each column that decides. */
+  /** HTML with a card for each important column. */
   readonly decides: string;
   readonly files: ModelFiles;
-  /** A page that predicts by itself; absent for a table without names of columns. */
+  /** A standalone page that predicts; absent if the table has no column names. */
   readonly page?: { readonly text: string; readonly hasRows: boolean };
 };
 

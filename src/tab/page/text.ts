@@ -1,4 +1,4 @@
-// A file that a page was given, as the text that parsers read.
+// Converts a file that was given to the page into the text that parsers read.
 import { delimiterOf, linesOrText, type GivenTable } from '../../anywhere/page/separated.ts';
 import { createPlainer } from '../../data/open/lines.ts';
 import { lineText } from '../../data/open/tables/cells.ts';
@@ -10,7 +10,7 @@ async function plainText(table: GivenTable): Promise<string> {
   return plainer.push(found) + plainer.end();
 }
 
-/** @throws ERR_DATA for a quote that is not closed and for odd JSON, RangeError for a zip file that is no workbook */
+/** @throws ERR_DATA for an unclosed quote or unsupported JSON; RangeError for a zip file that is not a workbook */
 export async function tableText(table: GivenTable): Promise<SharedArrayBuffer> {
   const text = new TextEncoder().encode(await plainText(table));
   const shared = new SharedArrayBuffer(text.length);

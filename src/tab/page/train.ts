@@ -28,7 +28,7 @@ import { tableText } from './text.ts';
 
 declare const PERPETUUM_VERSION: string;
 
-/** People wait at the page: after this time no further kind of model is tried. */
+/** Time budget, short because a user is waiting. After it, no further kind of model is tried. */
 const budget = '20s';
 const columnsShown = 12;
 
@@ -68,11 +68,11 @@ const jobFor = ({ name, input, predicts }: Table): TrainJob => ({
 
 type Found = Pick<Outcome, 'mayBeNumbers' | 'files'> & { readonly explanation: Explanation };
 
-/** True if the classes could also be meant as numbers, such as 1 to 60. */
+/** True if the class labels could also be treated as numbers, such as 1 to 60. */
 const mayBeNumbers = ({ labels, label }: Samples): boolean =>
   labels === 'class' && label?.why !== undefined;
 
-/** Trains, and takes the model out of the host while it is there. */
+/** Trains, and extracts the model's files and explanation while the model is still in the host's memory. */
 async function train(host: JobHost, table: Table, hooks: JobHooks): Promise<Found & TrainDone> {
   const job = jobFor(table);
   const found: Found[] = [];
@@ -130,12 +130,12 @@ function describe(done: Found & TrainDone): Outcome {
   };
 }
 
-/** A message without advice on options, which the page does not have. */
+/** Strips advice about command-line options from a message: the page has none. */
 const withoutOptions = (text: string) => text.replace(/[;:] [^;:]*--[a-z][^]*$/, '');
 
 /**
- * Learns from a table. `tell` is called with how the table is read, and with each step. @throws errors of reading and
- * of learning
+ * Trains on a table. `tell` receives the table's inspection, and then each step.
+ * @throws errors of reading and of training
  */
 export async function learnFrom(task: Task, tell: Tell): Promise<Outcome> {
   const { name, label = 'last', without, predicts } = task;

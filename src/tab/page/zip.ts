@@ -1,4 +1,4 @@
-// A zip file (APPNOTE 6.3) of a few small files, which are stored as they are.
+// Writes a zip file (APPNOTE 6.3) of a few small files, stored without compression.
 //
 //   for each file: local header, name, content │ for each file: directory entry, name │ end of the directory
 
@@ -6,7 +6,7 @@ const headers = { local: 0x04034b50, entry: 0x02014b50, end: 0x06054b50 } as con
 const version = 20;
 /** Names are UTF-8. */
 const flags = 0x0800;
-/** 1 January 1980, the first day that the format knows: the same model makes the same file. */
+/** 1 January 1980, the format's earliest date. With a fixed date, the same model gives the same file. */
 const day = 0x21;
 
 const table = Uint32Array.from({ length: 256 }, (_, byte) => {
@@ -21,7 +21,7 @@ function checksumOf(bytes: Uint8Array): number {
   return ~value >>> 0;
 }
 
-/** Little-endian numbers: in each list the bytes that one takes, then the numbers. */
+/** Packs little-endian integers. Each list is a width in bytes, followed by the values of that width. */
 function record(...lists: readonly (readonly [bytes: 2 | 4, ...values: number[]])[]): Uint8Array {
   const bytes = new Uint8Array(lists.reduce((sum, [size, ...own]) => sum + size * own.length, 0));
   const view = new DataView(bytes.buffer);

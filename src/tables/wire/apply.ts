@@ -1,4 +1,4 @@
-// Applies checked payloads (checkPayload): adds their deltas to the rows of tables.
+// Adds the deltas of payloads to the rows of tables. The payloads must have passed checkPayload.
 import { assert } from '../../base/assert.ts';
 import { notFinite, type FoldPlace } from '../fold.ts';
 import { reduceEntries, reduceRows, reduceSpan } from '../reduce.ts';
@@ -16,14 +16,14 @@ export type Touched =
 export type Staged = {
   readonly section: Section;
   readonly table: TablePlan;
-  /** Row numbers, or the one column number of a part. */
+  /** Address of the row numbers or, in a `part` section, of the first column's number. */
   readonly keys: number;
   readonly counts: number;
   readonly columns: number;
   readonly values: number;
 };
 
-/** Copies a section into the stage and decodes its values. */
+/** Copies a section into the staging buffer and decodes its values. */
 export function stageSection(
   place: FoldPlace,
   payload: Uint8Array,
@@ -160,7 +160,10 @@ export function addSection(place: FoldPlace, staged: Staged, clock: number): voi
   if (bad >= 0) throw notFinite(table, bad, clock);
 }
 
-/** Adds the deltas of a checked payload to `tables`. Returns rows by section. @throws ERR_NOT_FINITE naming the row */
+/**
+ * Adds the deltas of a checked payload to `tables`. Returns the changed rows, by section.
+ * @throws ERR_NOT_FINITE naming the row
+ */
 export function addPayload(
   place: FoldPlace,
   payload: Uint8Array,

@@ -1,5 +1,5 @@
-// Deltas for rows of other hosts: collected from the logs of this host's workers, and taken out again, all or the
-// most important ones. The accumulator is a table of its own beside the cache.
+// Accumulates the deltas for rows of other hosts from the logs of this host's workers, and takes them out for sending:
+// either all, or the most important ones. The accumulator is a separate table next to the cache.
 import { joined } from '../../base/joined.ts';
 import { assert } from '../../base/assert.ts';
 import type { Prng } from '../../base/prng.ts';
@@ -11,13 +11,13 @@ import { encodings, widthOf, type Encoding } from './format.ts';
 import { packList, packNumbers, type Source } from './pack-rows.ts';
 import { listRows, openWriter, stageOf, type Writer } from './writer.ts';
 
-/** Places of the marks (a u8 per row) of a run's tables. */
+/** For each table of a run, the address of its marks (one u8 per row). */
 type Marks = readonly number[];
 
 /**
- * Adds the records of `log` that lie in `rowsOf` to the accumulators `deltas` (the run's tables at other places),
- * and marks every row of the log. Call it under the write lock, beside fold(). @throws ERR_NOT_FINITE naming table,
- * row and clock.
+ * Adds the records of `log` that lie in `rowsOf` to the accumulators `deltas`, which have the shapes of the run's
+ * tables. Marks every row of the log. Call it under the write lock, together with fold().
+ * @throws ERR_NOT_FINITE naming table, row and clock.
  */
 export function accumulate(
   place: FoldPlace,
@@ -47,7 +47,7 @@ export function accumulate(
   }
 }
 
-/** All rows of `range` marked `wanted` (0: with any mark), in lists of at most `listRows` at `touched`. */
+/** Yields the rows of `range` whose mark is `wanted` (0: any mark), in lists of at most `listRows` at `touched`. */
 export function* markedRows(
   place: FoldPlace,
   marks: number,
@@ -80,13 +80,13 @@ export function takeTouched(place: FoldPlace, marks: number, range: RowRange): I
 
 export type Cut = {
   /**
-   * f16 and bf16 round. The rounding error stays in the accumulator until the row has new deltas, or until a cut
-   * with `full`, so the last cut of a run is a full one. Integers are not rounded.
+   * f16 and bf16 round the values. The rounding error stays in the accumulator until the row has new deltas, or until a
+   * cut with `full`. So the last cut of a run must use `full`. Integers are not rounded.
    */
   readonly encoding: Encoding;
-  /** Approximate limit of the bytes taken, at least one row; other rows stay marked. */
+  /** Approximate limit on the bytes taken. At least one row is taken; the rest stay marked. */
   readonly bytesMax?: number | undefined;
-  /** The rows that are taken first if there are too many. Default first. */
+  /** Which rows are preferred if not all fit. Default: `first`. */
   readonly order?: 'first' | 'random' | 'magnitude' | undefined;
   /** Random numbers for `random`. */
   readonly prng?: Prng | undefined;

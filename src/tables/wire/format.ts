@@ -1,14 +1,14 @@
-// A payload: rows of tables as hosts send them to each other. Little-endian, sections one after the other, each
+// The payload format in which hosts send rows of tables to each other. It is a sequence of little-endian sections, each
 // padded to 16 bytes:
 //
 //   header   { u16 table, u8 kind, u8 encoding, u32 first, u32 count, u32 bytes of the body }
 //   range    values of the rows first … first + count − 1, `columns` each
 //   rows     count row numbers (i32), then their values; first is 0
-//   entries  count row numbers, count numbers of entries, then the columns (i32) of all entries,
+//   entries  count row numbers, count entry counts, then the columns (i32) of all entries,
 //            ascending within a row, and their values; first is the number of entries
 //   part     one column number (i32), then count values from there on, of row `first`
 //
-// A value has 4 bytes, f32 or i32 as its table, or 2 where the encoding is f16 or bf16.
+// A value takes 4 bytes (f32 or i32, like its table), or 2 bytes if the encoding is f16 or bf16.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { RowRange } from '../fold.ts';
@@ -63,7 +63,7 @@ export function sectionsOf(payload: Uint8Array): Section[] {
   return sections;
 }
 
-/** Places of keys and values in a body, from its beginning. */
+/** Sizes of a section's body: the bytes of its keys, the number of its values, and its total bytes. */
 export function bodyOf(section: Section, columns: number) {
   const { kind, first, count, encoding } = section;
   const keyBytes = {
@@ -137,8 +137,8 @@ function wrongSection(check: Check): string | undefined {
 }
 
 /**
- * The reason why a payload from the network must not be applied, or undefined. Then every section lies within the
- * payload, and names rows of `rowsOf` (default: all rows) and columns of its table.
+ * Validates a payload from the network. Returns an error, or undefined if every section lies within the payload and
+ * names only rows of `rowsOf` (default: all rows) and columns of its table.
  */
 export function checkPayload(
   payload: Uint8Array,

@@ -1,4 +1,4 @@
-// Adds own deltas on top of rows that were just set: from payloads that were sent, and from the accumulator.
+// Re-applies this host's own deltas to rows that were just overwritten: from sent payloads, and from the accumulator.
 import { assert } from '../../base/assert.ts';
 import { notFinite, type FoldPlace } from '../fold.ts';
 import { mergeSparseRow, sparseRow } from '../sparse-rows.ts';
@@ -8,13 +8,13 @@ import { sectionKind, sectionsOf, viewOf, type Section } from './format.ts';
 import { lowerBound, type Part, type WrittenRows } from './written-rows.ts';
 import { stageOf } from './writer.ts';
 
-/** Rows of a dense table, and for each of them the row of the values that is added to it. */
+/** Target rows in a dense table. Row `picks[i]` of the values is added to row `rows[i]`. */
 type Picked = { readonly rows: Int32Array; readonly picks: Int32Array };
 
 type Values = {
   readonly place: FoldPlace;
   readonly table: TablePlan;
-  /** Place of row 0 of the values, and bytes from one row to the next. */
+  /** Address of row 0 of the values, and the stride between rows in bytes. */
   readonly at: number;
   readonly stride: number;
   readonly clock: number;
@@ -63,7 +63,7 @@ function addPicked(values: Values, { rows, picks }: Picked): void {
   }
 }
 
-/** Adds values to the columns of `part`. `source`: the values at `at` are for the columns from `from` up to `to`. */
+/** Adds values to the columns of `part`. The values at `source.at` cover the columns [from, to). */
 function addColumns(values: Values, part: Part, source: { at: number; from: number; to: number }) {
   const { place, table, clock } = values;
   const from = Math.max(part.column, source.from);
@@ -155,7 +155,7 @@ function addEntrySection(values: Values, staged: Staged, set: WrittenRows): void
   }
 }
 
-/** True if the section has a row of the set, found without copying the section. */
+/** True if the section contains a row of `set`. Does not copy the section. */
 function meets(
   payload: Uint8Array,
   { kind, first, count, body }: Section,

@@ -1,5 +1,5 @@
-// Packs rows of a table (values), of an accumulator (deltas, which are taken out of it), or of a record of a delta
-// log. Every row gets the form with the fewest bytes: see rows_plan.
+// Packs rows into payloads: values from a table, deltas from an accumulator (which removes them), or a record of a
+// delta log. Every row gets the form with the fewest bytes: see rows_plan.
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
@@ -10,19 +10,19 @@ import { encodings, HEADER_BYTES, sectionKind, widthOf } from './format.ts';
 import { listRows, stageOf, type Writer } from './writer.ts';
 import { align } from '../../memory/address.ts';
 
-/** Bytes of rows that are measured and packed at a time: they stay in the cache. */
+/** Bytes of rows that are measured and packed at a time, few enough to stay in the CPU cache. */
 const BATCH_BYTES = 256 * 1024;
 const BATCH_ROWS_MIN = 64;
 
 export type Source = {
-  /** The table, with `at` as the place of these rows. */
+  /** The table's plan, with `at` pointing at the rows to pack. */
   readonly table: TablePlan;
   readonly encoding: number;
   /** Sets packed rows to 0, or to their rounding errors. */
   readonly take: boolean;
   /** Leaves out rows without entries. */
   readonly skip: boolean;
-  /** Marks (u8) of rows that keep a rounding error. */
+  /** Address of the marks (u8), which are set for rows that keep a rounding error. */
   readonly marks: number | undefined;
 };
 
@@ -86,7 +86,7 @@ function returnEntries(
   keepResidual(place, source, rows);
 }
 
-/** Packs `count` rows of entryRows. Returns the place of the section's body. */
+/** Packs the first `count` rows of `entryRows` as an `entries` section. Returns the address of its body. */
 function packEntries(writer: Writer, source: Source, count: number, entries: number): number {
   const { place } = writer;
   const { kernels, arena } = place;
@@ -122,7 +122,7 @@ function packRun(writer: Writer, source: Source, first: number, count: number): 
   copyRows(writer.place, source, { list: 0, first, count }, body);
 }
 
-/** Packs rows numbered at `names`, at the positions in `picks`. */
+/** Packs a `rows` section. `names`: address of the row numbers. `picks`: address of their indices in the source. */
 export function packListed(
   writer: Writer,
   source: Source,
@@ -136,7 +136,7 @@ export function packListed(
   copyRows(writer.place, source, { list: picks, first: 0, count }, body + 4 * count);
 }
 
-/** Packs a sparse row that is larger than a payload, into one of its own. */
+/** Packs a sparse row that exceeds the usual payload size into a payload of its own. */
 function packLongRow(writer: Writer, source: Source, row: number): void {
   const { arena } = writer.place;
   const { entryRows, entryCounts } = stageOf(writer.place);
@@ -251,7 +251,7 @@ export function packRange(writer: Writer, source: Source, first: number, last: n
   }
 }
 
-/** Packs the `count` <= listRows rows numbered at `list`, ascending. */
+/** Packs the rows whose ascending numbers are at `list`. `count` is at most `listRows`. */
 export function packList(writer: Writer, source: Source, list: number, count: number): void {
   const most = batchRows(source.table);
   for (let done = 0; done < count; done += most) {
@@ -260,7 +260,7 @@ export function packList(writer: Writer, source: Source, list: number, count: nu
   }
 }
 
-/** Packs rows whose numbers, ascending, are not in the shared memory. */
+/** Like `packList`, for ascending row numbers in an array outside the shared memory. */
 export function packNumbers(writer: Writer, source: Source, rows: Int32Array): void {
   const { touched } = stageOf(writer.place);
   for (let done = 0; done < rows.length; done += listRows) {

@@ -1,5 +1,5 @@
-// Sets rows of other hosts to the values that their owner sent, and adds this host's own deltas that the values do
-// not contain yet: a host reads its own writes.
+// Sets rows of other hosts to the values that their owner sent. Then adds this host's own deltas that the values do not
+// contain yet, so that a host reads its own writes.
 import { assert } from '../../base/assert.ts';
 import type { FoldPlace } from '../fold.ts';
 import { directoryBytes, type TablePlan } from '../table.ts';

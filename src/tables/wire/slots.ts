@@ -1,6 +1,6 @@
-// Rows of other hosts in the slots of a cache (row-cache.ts): collects deltas for these rows, takes the deltas out to
-// be sent, and sets rows that arrive. It does the work of the other files of this folder, but finds rows by their
-// slots, one at a time.
+// Handles rows of other hosts that are in cache slots (row-cache.ts): accumulates their deltas, takes the deltas out
+// for sending, and sets rows that arrive. It mirrors the other files of this folder, but looks up each row's slot, one
+// row at a time.
 import { assert } from '../../base/assert.ts';
 import { recordKind, type DeltaLog, type DeltaRecord } from '../delta-log.ts';
 import { notFinite, type FoldPlace, type RowRange } from '../fold.ts';
@@ -12,10 +12,10 @@ import { encodings, sectionKind, sectionsOf, type Section } from './format.ts';
 import { packListed } from './pack-rows.ts';
 import { openWriter, stageOf } from './writer.ts';
 
-/** A cached table with its accumulator, both by slot. */
+/** A cached table and its accumulator, both indexed by slot. */
 export type Cached = {
   readonly cache: RowCache;
-  /** `at`: place of the accumulator of slot 0. */
+  /** The accumulator; its `at` is the address of slot 0. */
   readonly deltas: TablePlan;
   /** A u8 for each row. */
   readonly marks: number;
@@ -44,8 +44,8 @@ function addRow(
 }
 
 /**
- * Adds the records of `log` to rows of other hosts, in their slots and in the accumulators. @throws ERR_NOT_FINITE
- * naming table, row and clock; ERR_LIMIT when all slots are pinned.
+ * Adds the records of `log` to rows of other hosts, in their slots and in the accumulators.
+ * @throws ERR_NOT_FINITE naming table, row and clock; ERR_LIMIT when all slots are pinned.
  */
 export function foldSlots(
   place: FoldPlace,
@@ -77,8 +77,8 @@ export function foldSlots(
 const SLACK_BYTES = 64;
 
 /**
- * Takes the deltas of the marked rows of `range` out of the accumulator and clears their marks, as takeDeltas does,
- * but always all of them, without rounding: the errors would keep the slots pinned.
+ * Takes the deltas of the marked rows of `range` out of the accumulator and clears their marks. Unlike takeDeltas, it
+ * always takes all of them and never rounds: rounding errors would keep the slots pinned.
  */
 export function takeSlotDeltas(
   place: FoldPlace,
@@ -121,7 +121,7 @@ export function takeSlotDeltas(
   return writer.finish();
 }
 
-/** Calls `act` with every row of a staged section, and the place for its values. */
+/** Calls `act` with every row of a staged section. `put` writes or adds that row's values to an address. */
 function eachRow(
   place: FoldPlace,
   staged: Staged,
@@ -187,7 +187,7 @@ export function setSlots(
     set.set(section.table, rows);
     eachRow(place, stageSection(place, payload, section, tables), (row, put) => {
       const slot = of.cache.slotOf(row);
-      if (slot < 0) return; // dropped while it was on its way
+      if (slot < 0) return; // evicted while its values were in flight
       put(of.cache.placeOf(slot), false);
       rows.add(row);
     });

@@ -8,7 +8,7 @@ import { encodings, sectionKind } from './format.ts';
 import { packListed, packNumbers, packRange, packWideRow } from './pack-rows.ts';
 import { openWriter, stageOf, type Writer } from './writer.ts';
 
-/** Packs the current values of some rows of `table`, ascending, or of a range. */
+/** Packs the current values of `rows`: either ascending row numbers, or a range. */
 export function packValues(
   place: FoldPlace,
   table: TablePlan,
@@ -43,7 +43,7 @@ function packRowsRecord(
     const source = { table: { ...table, at }, encoding: encodings.full };
     for (let from = 0; from < found;) {
       if (rowBytes + SLACK_BYTES > limits.wireBytes) {
-        // packWideRow takes the number of a row, so the table is moved to where this row has its values.
+        // packWideRow addresses by row number, so the table's base is shifted to put that row on its values.
         const { i32 } = writer.place.arena;
         const row = i32[rows / 4 + from] ?? 0;
         const pick = i32[picks / 4 + from] ?? 0;
@@ -123,9 +123,9 @@ function openEntryRun(writer: Writer) {
     bytes += need;
     entries += record.count;
   };
-  /** Adds the record, in pieces if it is larger than a payload. */
   return {
     flush,
+    /** Adds the record, in pieces if it is larger than a payload. */
     add(record: DeltaRecord): void {
       const most = Math.floor((limits.wireBytes - 2 * SLACK_BYTES) / 8);
       for (let from = 0; from < record.count; from += most) {
@@ -138,8 +138,8 @@ function openEntryRun(writer: Writer) {
 }
 
 /**
- * The records of `log` within `rangeOf` of their table, one by one and in order: applied in order with addPayload,
- * they give the same bits as fold().
+ * Packs the records of `log` that lie within `rangeOf` of their table, unmerged and in order. Applied in order with
+ * addPayload, they give the same bits as fold().
  */
 export function packLog(
   place: FoldPlace,

@@ -1,5 +1,5 @@
-// Builds payloads in a stage in the scratch of the calling thread, since kernels only see that memory, and copies
-// each payload that is full.
+// Builds payloads in a staging buffer in the calling thread's scratch, since kernels can only access that memory. Each
+// full payload is copied out.
 //
 //   scratch = stage (wireBytesMax) │ values, decoded or not yet (2 ×) │ lists (1 ×) │ rows to merge
 import { limits } from '../../base/limits.ts';
@@ -53,7 +53,7 @@ export function openWriter(place: FoldPlace) {
     /** Bytes that still fit into this payload. */
     room: () => limits.wireBytes - used,
     isEmpty: () => used === 0,
-    /** Begins a section with a body of that many bytes: fill all of it. Returns its place. */
+    /** Appends a section header and returns the address of its body. The caller must fill all `bodyBytes`. */
     section(header: Header, bodyBytes: number): number {
       const { table, kind, encoding, first, count } = header;
       const at = stage + used;

@@ -1,11 +1,11 @@
-// The rows of a table that a payload has set: ranges, numbers, and parts of wide rows.
+// The rows of a table that a payload has set: ranges, single rows, and parts of wide rows.
 
 type Range = { readonly first: number; readonly count: number };
 export type Part = { readonly row: number; readonly column: number; readonly count: number };
 
 export type WrittenRows = ReturnType<typeof openWrittenRows>;
 
-/** The first position in ascending `rows` whose number is not below `row`. */
+/** Binary search: index of the first element of the ascending `rows` that is >= `row`. */
 export function lowerBound(rows: Int32Array, row: number): number {
   let [low, high] = [0, rows.length];
   while (low < high) {

@@ -1,8 +1,8 @@
 // A connection: frames over one socket, for as long as it lasts.
 //
-// Frames that are written in one turn of the event loop are sent together, in one call of the system: each call wakes
-// the other end. Small ones are copied into one buffer; a long payload is handed to the socket as it is, never copied
-// and never changed. When the socket is full, frames wait here until it drains.
+// Frames that are written in one turn of the event loop are sent in one system call, since each call wakes the other
+// end. Small frames are copied into one buffer; a long payload is passed to the socket without being copied or changed.
+// When the socket is full, frames wait here until it drains.
 import type { Socket } from 'node:net';
 import { crc32 } from 'node:zlib';
 import { limits } from '../../base/limits.ts';
@@ -27,7 +27,7 @@ const BATCH_BYTES = 64 * 1024;
 /** Bytes of a payload that are checksummed at a time. */
 const PIECE_BYTES = 128 * 1024;
 
-/** Bytes waiting in the socket from which on it is full. The socket's own limit, 16 KiB, is less than a long payload. */
+/** The socket counts as full from this many queued bytes on. Its own limit, 16 KiB, is too low for long payloads. */
 const FULL_BYTES = 256 * 1024;
 
 const none = new Uint8Array(0);
@@ -44,7 +44,7 @@ export class Connection {
   #blocked = false;
   #over = false;
   #ending = false;
-  /** The bytes that must follow the last long payload. */
+  /** The tail of the last long payload, which has yet to be written. */
   #owedTail: Uint8Array = none;
   bytesSent = 0;
   bytesReceived = 0;
@@ -147,7 +147,7 @@ export class Connection {
     this.#socket.uncork();
   }
 
-  /** Writes frames from `next` on, small ones up to and including a long one; returns the next index. */
+  /** Writes one batch from index `next` on: small frames, and at most one long frame last. Returns the next index. */
   #batch(frames: readonly Frame[], next: number): number {
     let bytes = 0;
     let end = next;
@@ -170,7 +170,7 @@ export class Connection {
     return end;
   }
 
-  /** Room for `bytes` bytes, behind the tail of the last payload. */
+  /** Allocates a buffer that holds the pending tail, followed by `bytes` free bytes. */
   #room(bytes: number): Buffer {
     const buffer = Buffer.allocUnsafe(this.#owedTail.length + bytes);
     buffer.set(this.#owedTail, 0);
@@ -185,8 +185,9 @@ export class Connection {
   }
 
   /**
-   * Writes a head and a long payload, and returns the payload's checksum (0 without). A payload above PIECE_BYTES goes
-   * piece by piece: each is in the cache when the kernel copies it, and is sent while the next is summed.
+   * Writes a head and a long payload, and returns the payload's checksum (0 if the link has none). A payload above
+   * PIECE_BYTES is written in pieces. Each piece is then still in the CPU cache when the operating system copies it,
+   * and is sent while the next is checksummed.
    */
   #putWith(head: Buffer, payload: Uint8Array): number {
     this.#put(head);

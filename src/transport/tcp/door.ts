@@ -1,5 +1,5 @@
-// The door: accepts a host's connections. Callers have to identify themselves in time; until then they get almost
-// no memory, and their number is limited.
+// The door: the listening socket that accepts a host's connections. Callers must identify themselves in time. Until
+// then they get almost no memory, and their number is limited.
 import { createServer, type Server, type Socket } from 'node:net';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
@@ -71,12 +71,12 @@ export class Door {
     });
   }
 
-  /** Sets the facts that callers are compared with. Before that, the door stays shut. */
+  /** Sets this host's identity, which callers are checked against. Until then, all callers are refused. */
   know(self: Join): void {
     this.#self = self;
   }
 
-  /** Passes callers of the run on from now on; waiting callers at once. */
+  /** Passes every authenticated caller to `to` from now on, starting with the callers that are waiting. */
   admit(to: (caller: Caller) => void): void {
     this.#admit = to;
     const waiting = [...this.#waiting.values()];
@@ -108,7 +108,7 @@ export class Door {
     stranger.socket.destroy();
   }
 
-  /** A stranger that leaves without a message only checked whether the port is open. */
+  /** A connection that closes without sending anything was only a port check, and is not logged. */
   #onLeft(stranger: Stranger, why: string): void {
     if (stranger.socket.bytesRead > 0) return this.#sendAway(stranger, why);
     this.#strangers.delete(stranger);
@@ -155,7 +155,7 @@ export class Door {
       (result) => {
         if (!this.#strangers.delete(stranger)) return;
         if (typeof result !== 'string') return this.#onCaller(result);
-        // Without a message it only checked whether the port is open.
+        // A connection that sent nothing was only a port check.
         if (stranger.socket.bytesRead > 0) this.#refused(stranger, result);
       },
     );

@@ -1,4 +1,4 @@
-// The handshake of two ends before their session, on every new connection.
+// The handshake that precedes the session on every new connection.
 //
 //   connector                                 acceptor
 //   challenge: its nonce        ──▶  ◀──       challenge: its nonce
@@ -6,8 +6,8 @@
 //                               ◀──────       welcome: connector's nonce, proof, members
 //                                              | refuse: reason
 //
-// Nonces are new for every connection, so recordings of another one are useless. TLS proves beforehand that the
-// other end has the secret; without TLS, a proof over both nonces does, which reveals nothing about the secret.
+// Nonces are fresh for every connection, which defeats replay attacks. With TLS, the TLS handshake has already proved
+// that the other end has the secret. Without TLS, an HMAC over both nonces proves it without revealing the secret.
 import { randomBytes } from 'node:crypto';
 import { limits } from '../../base/limits.ts';
 import { decodeHeader, encodeHeader, type Frame, type FrameKind } from '../frame.ts';
@@ -26,7 +26,7 @@ function plainFrame(kind: FrameKind, header: unknown): Frame {
   return { kind, ...numbers, header: encodeHeader(header), payload: none };
 }
 
-/** The header of a frame as a map; anything else as an empty one. */
+/** Decodes a frame's header as a map. Returns an empty map if it is anything else. */
 function mapOf(frame: Frame): Readonly<Record<string, unknown>> {
   const header = decodeHeader(frame.header);
   if ('problem' in header || typeof header.value !== 'object' || header.value === null) return {};

@@ -1,4 +1,4 @@
-// Checks whether a process still listens at its port: so a host that waits for a peer's call detects the peer's end.
+// Checks whether a peer's port is still open. A host that waits for the peer to connect uses it to detect a dead peer.
 import { connect } from 'node:net';
 import { limits } from '../../base/limits.ts';
 

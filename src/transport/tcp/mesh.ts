@@ -1,10 +1,10 @@
 // The mesh: every host connected to every other, by TCP under sessions. This is the real Network.
 //
-//   1. Every rank opens a door. Ranks 1… call rank 0, which waits until all are there
+//   1. Every rank listens on a port (door.ts). Ranks 1… connect to rank 0, which waits for all of them
 //      (rendezvous) and then tells every rank the addresses of all.
-//   2. Each rank calls the ranks below it; the connection to rank 0 stands already.
-//      A rank that waits for such a call checks the caller's door: a closed one tells that it has ended.
-//   3. One timer asks all sessions what is due. Nothing else ticks, and nothing stays after close.
+//   2. Each rank connects to the ranks below it; the connection to rank 0 already exists.
+//      A rank that waits for such a connection probes the peer's port: if it is closed, the peer has ended.
+//   3. A single timer drives all sessions. Nothing is left running after close.
 import type { Server } from 'node:net';
 import { SystemError, fromFault, type Fault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
@@ -41,11 +41,11 @@ export type MeshOptions = Shared & {
 export type Mesh = Network & {
   /** Worker threads of every host, by rank. */
   readonly threads: readonly number[];
-  /** Delivers packets and losses to `listener`, earlier ones at once. */
+  /** Delivers packets and lost peers to `listener`. Events that arrived before are delivered at once. */
   attach(listener: NetworkListener): void;
   /**
-   * Sends all waiting packets and a goodbye, and resolves when the others have them or are gone: they do not report
-   * this host lost. With `fault` they do, for that reason. Nothing keeps the process alive afterwards.
+   * Sends all queued packets and a goodbye, and resolves when the other hosts have them or are gone. They report this
+   * host as lost only if `fault` is given, and then for that reason. Nothing keeps the process alive afterwards.
    */
   close(fault?: Fault): Promise<void>;
 };
@@ -67,8 +67,8 @@ const nowMs = () => performance.now();
  *     mesh.send(0, { header: { epoch: 3 }, payload });
  *     await mesh.close();
  *
- * @throws ERR_CONFIG for a setting, or when this host does not belong to the run of rank 0; ERR_PEER_LOST when not all
- * came in time, with the ranks that did not, or when another process kept the place of this one.
+ * @throws ERR_CONFIG for an invalid setting, or when this host does not belong to the run of rank 0; ERR_PEER_LOST when
+ * some ranks did not join in time (it names them), or when another process holds this host's rank.
  */
 export async function joinMesh(options: MeshOptions): Promise<Mesh> {
   const { rank, size, host, bind, secret, insecure, runId, version, threads, log } = options;
@@ -100,7 +100,7 @@ type Joining = {
   readonly key: Key;
   readonly self: Join;
   readonly door: Door | undefined;
-  /** Logs calls that are refused again and again. */
+  /** Rate-limits the log of repeatedly refused connections. */
   readonly repeats: Repeats;
 };
 
@@ -154,7 +154,7 @@ function gather({ options, self, door, repeats }: Joining): Promise<Together> {
   });
 }
 
-/** Another rank: calls rank 0 until it is welcome. */
+/** Ranks above 0: connect to rank 0, and retry until it sends a welcome. */
 async function enter({ options, key, self, door, repeats }: Joining): Promise<Together> {
   const { host, port, joinTimeoutMs = limits.joinTimeoutMs } = options;
   const beganMs = nowMs();
@@ -167,15 +167,15 @@ async function enter({ options, key, self, door, repeats }: Joining): Promise<To
       const work = { host, port, rank: 0, key, self, welcomeMs: Math.max(1, leftMs) };
       const result = await new Promise<Called>((resolve) => void call(work, resolve));
       if (result.kind === 'welcome') {
-        // Rank 0 stays at the address where it was found, not at the one that it reports itself.
+        // Keep the address at which rank 0 was reached, not the one that it reports.
         const members = result.members.map((m) => (m.rank === 0 ? { ...m, host, port } : m));
         return { members, connections: [result.connection] };
       }
       const what = `rank ${self.rank} cannot join rank 0 at ${host}:${port}: ${result.why}`;
       if (result.final) throw new SystemError('ERR_CONFIG', what);
-      // A call just before the deadline would hide the reason behind its own lack of time.
+      // Give up now: an attempt just before the deadline would time out, and hide the real reason.
       if (nowMs() + pauseMs >= deadlineMs) {
-        // The name may be right, and rank 0 still wait for its machine.
+        // A DNS failure is retried until the deadline: the name may be right, and rank 0's machine not up yet.
         const isUnknown = /ENOTFOUND|EAI_/.test(result.why);
         const next = `\ncall rank 0 by a name or an address that all hosts know: ${host} is none`;
         throw new SystemError('ERR_PEER_LOST', `${what}${isUnknown ? next : ''}`);
@@ -308,7 +308,7 @@ class TcpMesh implements Mesh {
     for (const peer of this.#all()) peer.tick();
   }
 
-  /** A rank above connects: for the first time, or since its connection broke. */
+  /** Handles a connection from a higher rank: its first one, or a reconnect. */
   #onCaller({ join, connection, welcome, refuse }: Caller, members: readonly Member[]): void {
     const peer = this.#peers[join.rank];
     const { repeats } = this.#joining;

@@ -44,7 +44,7 @@ export class Peer {
   #canKnock = false;
   #isKnocking = false;
   #knockAtMs = 0;
-  /** This host closes after a failure: the fate of its last packets does not matter. */
+  /** True if this host is closing after a failure: undelivered packets are then not worth logging. */
   #givingUp = false;
 
   constructor(options: PeerOptions) {
@@ -153,7 +153,7 @@ export class Peer {
 
   #step(input: SessionInput): void {
     for (const output of this.#session.step(input, this.#options.nowMs())) {
-      // Packets written during a delivery come after packets that were written before it.
+      // Queued, so that packets sent during a delivery stay behind earlier packets.
       this.#outputs.push(output);
     }
     if (this.#carryingOut) return;
@@ -179,7 +179,7 @@ export class Peer {
       case 'connect':
         return this.#connect();
       case 'drop':
-        // The loss of the whole peer has a reason of its own.
+        // A lost peer is reported separately, with its own reason.
         if (!this.isLost) this.#log(`rank ${this.rank}: connection dropped: ${output.why}`);
         return this.#detach()?.destroy();
       case 'lost':
@@ -196,7 +196,9 @@ export class Peer {
     }
   }
 
-  /** Checks the port of a peer that this end does not call: a call would find a closed port by itself. */
+  /**
+   * Probes the peer's port. Only the accepting end needs this: the connecting end sees a closed port when it connects.
+   */
   #knock(): void {
     const { member, nowMs } = this.#options;
     if (this.#isKnocking || member.port === 0) return;

@@ -1,7 +1,7 @@
-// Thins out messages that repeat, such as those of a connection that is tried every second: the first ones are
-// shown, then few, with their count.
+// Rate-limits repeated messages, such as the failures of a connection that is retried every second. The first few are
+// shown, and later ones only rarely, with their count.
 
-/** Most distinct messages that are counted; then counting begins anew. */
+/** Maximum number of distinct messages that are counted; then all counts are reset. */
 const KINDS_MAX = 256;
 /** Repetitions that are shown without a count. */
 const PLAIN_TIMES = 3;
@@ -14,7 +14,7 @@ export class Repeats {
     this.#say = say;
   }
 
-  /** Shows `text` the first times, then the 10th, 100th, …; `kind`: messages of the same kind count together. */
+  /** Shows `text` the first few times, then the 10th, 100th, … time. Messages of the same `kind` count together. */
   say(text: string, kind = text): void {
     if (this.#times.size >= KINDS_MAX) this.#times.clear();
     const times = (this.#times.get(kind) ?? 0) + 1;

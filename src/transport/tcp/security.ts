@@ -1,8 +1,8 @@
 // Security of links: TLS 1.3 with a key that only the hosts of this run have, or none.
 //
-// There are no certificates: hosts with the key belong to the run. The key is derived from the job's secret and the
-// run's id, so that a secret used twice gives two keys. On an open link the key, if there is one, still
-// authenticates the hosts: handshake.ts.
+// There are no certificates: a host with the key belongs to the run. The key is derived from the job's secret and the
+// run's id, so a reused secret gives a different key. On an unencrypted link the key, if there is one, still
+// authenticates the hosts: see handshake.ts.
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { connect as connectPlain, type Socket } from 'node:net';
 import { connect as connectSecure, createSecureContext, TLSSocket } from 'node:tls';
@@ -10,15 +10,15 @@ import { SystemError } from '../../base/errors.ts';
 import { isLoopback } from '../../base/place.ts';
 
 /**
- * Security of the run's links. On an open network, frames need checksums; TLS has its own, and bytes that never
- * leave this machine's memory need none.
+ * Security of the run's links. Only unencrypted traffic between machines needs checksums: TLS has its own, and loopback
+ * traffic needs none.
  */
 export type Key =
   | { readonly kind: 'tls'; readonly psk: Buffer; readonly checksums: false }
   | {
       readonly kind: 'plain';
       readonly checksums: boolean;
-      /** The key that both ends must prove to have. */
+      /** The key that both ends must prove they have. */
       readonly proof?: Buffer;
     };
 
@@ -56,18 +56,18 @@ const tls13 = { ciphers: 'TLS_AES_128_GCM_SHA256:PSK', minVersion: 'TLSv1.3' } a
 
 type Opening = {
   readonly socket: Socket;
-  /** Event that tells that the link is open. */
+  /** The socket event that signals that the link is open. */
   readonly ready: 'connect' | 'secureConnect' | 'secure';
 };
 
-/** Most bytes of one read of a plain socket. */
+/** Size of the read buffer of a plain socket. */
 const READ_BYTES = 256 * 1024;
 
 export type Target = { readonly host: string; readonly port: number; readonly key: Key };
 
 /**
- * Opens a link; `ready` is emitted, or `error`. A plain one passes its bytes to `take`, in a buffer that is reused;
- * accepted sockets and TLS make a new buffer for each read, and emit it as `data`.
+ * Opens a link; the socket emits `ready` or `error`. A plain socket passes its bytes to `take`, in a reused buffer. TLS
+ * sockets, like accepted ones, allocate a buffer for each read and emit it as `data`.
  */
 export function openLink({ host, port, key }: Target, take: (bytes: Uint8Array) => void): Opening {
   if (key.kind === 'plain') {
@@ -93,7 +93,7 @@ export function acceptLink(raw: Socket, key: Buffer): Opening {
   return { socket: new TLSSocket(raw, options), ready: 'secure' };
 }
 
-/** Text of a socket error, without places in OpenSSL's sources. */
+/** Text of a socket error, without OpenSSL's source locations. */
 export function textOf(error: Error): string {
   return 'reason' in error && typeof error.reason === 'string' ? error.reason : error.message;
 }

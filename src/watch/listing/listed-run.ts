@@ -1,4 +1,4 @@
-// Keeps the record of a run up to date while it lasts, from its lines.
+// Keeps a run's record file (record.ts) up to date from its log lines.
 import { limits } from '../../base/limits.ts';
 import type { Awaited } from '../../program/events.ts';
 import { myself } from '../../data/written/lock.ts';
@@ -14,7 +14,7 @@ const awaitedText = (awaited: Awaited): string => {
   return 'worker' in awaited ? `worker ${awaited.worker}` : 'the scheduler';
 };
 
-/** One line for each worker that waits, and for whom. */
+/** One line for each waiting worker, saying what it waits for. */
 function waitsIn(run: Run): readonly string[] {
   const { hosts } = run;
   const heard = hosts.filter((host) => !isSilent(run, host));

@@ -1,5 +1,5 @@
-// A small file by which other processes of the user see a run. The run writes it anew every second, and a last time at its
-// end. `perpetuum status` and `perpetuum why` read it. A run that was killed leaves one without an end.
+// A small file that makes a run visible to the user's other processes. The run rewrites it every second, and once more
+// at its end. `perpetuum status` and `perpetuum why` read it. A killed run leaves a file without an exit code.
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,11 +24,11 @@ export type RunRecord = Holder & {
   readonly pass: number | null;
   /** Number of restarts after a host was lost. */
   readonly restarts?: number;
-  /** The number that the model reports, by its name. */
+  /** The main metric that the model reports: its name and latest value. */
   readonly objective: { readonly name: string; readonly value: number | null } | null;
   /** Sentences on the progress of the run, and on the cause of delays. */
   readonly says: readonly string[];
-  /** A line for each worker that waits, with the one it waits for. */
+  /** One line for each waiting worker, saying what it waits for. */
   readonly waits: readonly string[];
   readonly exitCode: number | null;
 };
@@ -42,7 +42,7 @@ function folderOfRuns(): string {
   return path;
 }
 
-/** Replaces the run's file. @throws what the system says */
+/** Replaces the run's file atomically. @throws errors of the file system */
 export function writeRecord(record: Omit<RunRecord, 'format'>): void {
   const path = join(folderOfRuns(), nameOf(record));
   const fresh = `${path}.new`;
@@ -61,7 +61,7 @@ function read(path: string): RunRecord | undefined {
   }
 }
 
-/** The runs of this machine and user, the latest first. Files of all but the latest are removed. */
+/** This user's runs on this machine: live runs first, each group latest first. Deletes the files of old ended runs. */
 export async function readRecords(): Promise<readonly RunRecord[]> {
   const folder = folderOfRuns();
   const found = readdirSync(folder).flatMap((name) => {

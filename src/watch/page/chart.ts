@@ -1,5 +1,5 @@
-// Line charts of a run: curves have their names at their ends instead of a legend; pointer and arrow keys show the
-// values of any moment.
+// Line charts of a run. Curves are labelled at their ends instead of in a legend; the pointer and the arrow keys show
+// the values at any position.
 import { axesOf, element, plotOf, textAt, type Point } from '../../base/chart/frame.ts';
 import { linear, logarithmic, type Scale } from '../../base/chart/scale.ts';
 import { h, styled } from '../../base/page/dom.ts';
@@ -8,7 +8,7 @@ import { duration, short } from '../reading/words.ts';
 /** A colour of the style sheet. */
 export type Ink = 'accent' | 'warm' | 'soft' | 'pale' | `look${number}`;
 
-/** The look of a run among several: colours and dashes repeat. */
+/** The line style of the run at index `place`. Colours and dashes repeat after six runs. */
 export const lookOf = (place: number) => `look${place % 6}` as const;
 
 export type Curve = {
@@ -18,7 +18,7 @@ export type Curve = {
 };
 
 export type Scales = {
-  /** Unit of x: seconds, or whole numbers of something. */
+  /** Unit of the horizontal axis. */
   readonly x: 'seconds' | 'pass' | 'clock';
   readonly y?: (value: number) => string;
   /** Logarithmic scale. */
@@ -34,7 +34,7 @@ type Chart = {
   draw(curves: readonly Curve[], scales: Scales): void;
 };
 
-/** Width of a letter, and distance of lines of text, in units of the chart. */
+/** Character width and line height, in chart units. */
 const [letter, line] = [6.6, 15];
 /** Longest name at the end of a curve, in letters. */
 const longestName = 16;
@@ -54,7 +54,7 @@ function secondsText(seconds: number): string {
   return duration(seconds).replace(/ 0 (s|min)$/, '');
 }
 
-/** Like `short`, without zeros at the end. */
+/** Like `short`, without trailing zeros. */
 const tickText = (value: number) => {
   const text = short(value);
   return /^−?\d+\.\d+$/.test(text) ? text.replace(/\.?0+$/, '') : text;
@@ -63,7 +63,7 @@ const tickText = (value: number) => {
 const nameOf = ({ name }: Curve) =>
   name.length > longestName ? `${name.slice(0, longestName - 1)}…` : name;
 
-/** Least and greatest of the coordinates x (0) or y (1). */
+/** Minimum and maximum of coordinate x (0) or y (1) over all curves. */
 function rangeOf(curves: readonly Curve[], place: 0 | 1): readonly [least: number, most: number] {
   const all = curves.flatMap(({ points }) => points.map((point) => point[place]));
   // A loop, not `Math.min(...all)`: a call takes at most some 100,000 arguments.
@@ -72,7 +72,7 @@ function rangeOf(curves: readonly Curve[], place: 0 | 1): readonly [least: numbe
   return [least, most];
 }
 
-/** Both scales; `ticks`: most numbers beside them. */
+/** Builds both scales. `ticks`: the maximum number of tick labels on each axis. */
 function scalesOf(
   curves: readonly Curve[],
   { x, y: text = tickText, log, fromZero, xFromZero }: Scales,
@@ -100,7 +100,7 @@ function scalesOf(
   };
 }
 
-/** Names at the ends of curves. Overlapping names are left out, important curves first served. */
+/** Labels at the ends of curves. Of overlapping labels only the first is drawn; `warm` curves take precedence. */
 function namesOf(curves: readonly Curve[], placeOf: (point: Point) => Point): readonly string[] {
   const taken: { readonly x: number; readonly y: number; readonly width: number }[] = [];
   const warmFirst = [...curves].sort((a, b) => Number(b.ink === 'warm') - Number(a.ink === 'warm'));
@@ -116,7 +116,7 @@ function namesOf(curves: readonly Curve[], placeOf: (point: Point) => Point): re
   });
 }
 
-/** The chart as markup, and the place of a value on its horizontal axis, in units of the chart. */
+/** The chart's markup, and a function from an x value to its horizontal position in chart units. */
 function drawingOf(
   curves: readonly Curve[],
   scales: Scales,
@@ -156,7 +156,7 @@ export function lineChart(label: string): Chart {
   const about = { class: 'plot', tabindex: 0, role: 'group', 'aria-label': label };
   const box = h('div', about, drawing, cursor);
   let given: readonly [readonly Curve[], Scales] | undefined;
-  /** Values on the horizontal axis, and their places in pixels. */
+  /** The x values that the cursor can stop at, and their positions in pixels. */
   let stops: readonly { readonly x: number; readonly left: number }[] = [];
   let read: number | undefined;
 
@@ -172,7 +172,7 @@ export function lineChart(label: string): Chart {
     const { clientWidth: width, clientHeight: height } = box;
     // A hidden chart has no size yet: the observer calls again.
     if (given === undefined || width === 0) return;
-    // Letters of the chart grow with the letters of the page.
+    // The chart's text scales with the page's font size.
     const unit = parseFloat(getComputedStyle(document.documentElement).fontSize) / 16;
     const room = { width: width / unit, height: height / unit };
     const { markup, across } = drawingOf(...given, room);

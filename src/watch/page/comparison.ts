@@ -13,7 +13,7 @@ import type { Shown } from './panel.ts';
 
 type Column = { readonly name: string; readonly of: (run: Run) => string };
 
-/** Numbers of the results; for a run without a result, its last reports. */
+/** The result columns of the table. A run without a result shows its last reported values. */
 function columnsOf(shown: readonly Shown[]): readonly Column[] {
   const score = commonScore(shown);
   const sent = shown.some(({ run }) => (run.end?.done?.bytesSent ?? 0) > 0);

@@ -35,7 +35,7 @@ function numbersOf(run: Run): Readonly<Record<string, string | undefined>> {
   const threads = hosts[0]?.status?.workers.length ?? begin?.threads ?? 0;
   const several = hosts.length > 1;
   const policy = end?.done ?? begin;
-  // Clocks and staleness say something only where workers may differ in them.
+  // Clocks and staleness are shown only if workers can differ in them.
   const stale = several || policy?.consistency !== 'bsp' ? policy : undefined;
   const all = passes === undefined ? '' : ` of ${whole(passes)}`;
   return {
@@ -94,7 +94,8 @@ function askedFor() {
 }
 
 type Head = {
-  readonly element: HTMLElement /** `name`: of one among several runs. */;
+  readonly element: HTMLElement;
+  /** `name`: the run's name, if it is one of several. */
   update(run: Run, over: Silence | undefined, name?: string): void;
 };
 

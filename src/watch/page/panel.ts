@@ -15,7 +15,7 @@ export type Panel = {
 
 type Frame = {
   readonly title: string;
-  /** Width in panels, if there is room. */
+  /** Spans two columns of the grid, if there is room. */
   readonly wide?: 2;
   /** Controls beside the title. */
   readonly controls?: HTMLElement;
@@ -47,7 +47,7 @@ export function panelOf(
   };
 }
 
-/** A field that selects one of some values; `changed` is called when another one is selected. */
+/** A dropdown. `changed` is called when the selection changes. */
 export function selection<T extends string>(label: string, changed: () => void) {
   const element = h('select', { 'aria-label': label });
   let picked = '';
@@ -57,7 +57,7 @@ export function selection<T extends string>(label: string, changed: () => void) 
   });
   return {
     element,
-    /** Offers these values, and returns the one that the reader has picked, or else the first. */
+    /** Sets the options. Returns the value that the user has picked, or else the first. */
     among(values: readonly T[], textOf: (value: T) => string): T | undefined {
       const chosen = values.find((value) => value === picked) ?? values[0];
       fill(element, ...values.map((value) => h('option', { value }, textOf(value))));
@@ -67,7 +67,7 @@ export function selection<T extends string>(label: string, changed: () => void) 
   };
 }
 
-/** Replaces the children of an element, unless they are the same: selection and focus are kept. */
+/** Replaces the children of an element only if they differ, so that selection and focus are kept. */
 export function fill(element: HTMLElement, ...children: readonly Child[]): void {
   const next = h('div', {}, ...children);
   if (next.innerHTML !== element.innerHTML) element.replaceChildren(...next.childNodes);

@@ -1,8 +1,8 @@
-// Use of the workers' time, and the causes of waiting: sums over the status of every host. A party is a host, or in
-// a run of one host a worker.
+// Accounts for the workers' time and the causes of their waits, summed over the status reports of every host. A party
+// is a host or, in a run of one host, a worker.
 //
-// A worker's waiting time is measured, but its cause is known only at the time of each status. So the frequencies
-// of the causes divide the time:
+// A worker's waiting time is measured, but its cause is only sampled, once per status. So the time is split among the
+// causes in proportion to how often each was seen:
 //
 //   status, 250 ms apart    waited 90 ms, for 1 │ waited 80 ms, pushes │ waited 70 ms, for 1
 //                           account: 240 ms, all for 1
@@ -12,7 +12,7 @@ import type { HostStatus, WorkerStatus } from '../../program/events.ts';
 export type Target = number | 'scheduler';
 
 export type Account = {
-  /** Total time of its workers in ms, like the other fields. */
+  /** Total time of the party's workers. All times here are in ms. */
   time: number;
   waited: number;
   folded: number;
@@ -73,7 +73,7 @@ export class Accounts {
   readonly #halfLifeMs: number;
   readonly #workers = new Map<string, WorkerAccount>();
 
-  /** With a half-life, the accounts describe the last moments instead of the whole run. */
+  /** With a half-life, old values decay, so the accounts describe the recent past instead of the whole run. */
   constructor(byWorker: boolean, halfLifeMs = Infinity) {
     this.byWorker = byWorker;
     this.#halfLifeMs = halfLifeMs;
@@ -132,7 +132,7 @@ export function waitOf({ time, waited, seen }: Account, target: Target): number 
   return times === 0 ? 0 : ((waited / time) * (seen.get(target) ?? 0)) / times;
 }
 
-/** Milliseconds that a worker of a party works for a clock; undefined before its first one. */
+/** Mean working time per clock of a party's workers, in ms; undefined before the first clock ends. */
 export function pace({ time, waited, idle, clocks }: Account): number | undefined {
   return clocks > 0 ? (time - waited - idle) / clocks : undefined;
 }

@@ -1,4 +1,4 @@
-// Compares several runs: their different settings, and the first one to reach an objective that all reach.
+// Compares several runs: which settings differ, and which run is first to reach an objective that all of them reach.
 import type { BeginLine } from '../log-line.ts';
 import { isBetterHigh, metricName, metricsOf } from './progress.ts';
 import { scoresOf, scoreText } from './result.ts';
@@ -27,7 +27,7 @@ export function settingsOf(begin: BeginLine | undefined): ReadonlyMap<string, st
   return new Map(Object.entries(all).map(([name, value]) => [name, String(value)]));
 }
 
-/** Values of several runs under a name; undefined for a run that has none. */
+/** A row of a comparison: one value for each run, undefined where a run has none. */
 export type Row = { readonly name: string; readonly values: readonly (string | undefined)[] };
 
 export const rowsOf = (runs: readonly ReadonlyMap<string, string>[]): readonly Row[] =>
@@ -39,7 +39,7 @@ export const rowsOf = (runs: readonly ReadonlyMap<string, string>[]): readonly R
 export const differing = (runs: readonly ReadonlyMap<string, string>[]): readonly Row[] =>
   rowsOf(runs).filter(({ values }) => new Set(values).size > 1);
 
-/** Settings with different values. Runs of one model have the defaults of options that they were not given. */
+/** Settings that differ. A missing option shows as `default` if all runs have one model, and is otherwise left out. */
 export function differencesOf(runs: readonly Named[]) {
   const all = runs.map(({ run }) => settingsOf(run.begin));
   const isOneModel = new Set(all.map((own) => own.get('model'))).size === 1;
@@ -48,7 +48,7 @@ export function differencesOf(runs: readonly Named[]) {
     .map(({ name, values }) => ({ name, values: values.map((value) => value ?? 'default') }));
 }
 
-/** A number that all runs report. */
+/** The first metric that all runs report. */
 export function commonMetric(runs: readonly Named[]): string | undefined {
   const [first = [], ...others] = runs.map(({ run: { steps } }) =>
     // NaN and infinite numbers are null in a log.
@@ -63,7 +63,7 @@ const penalties = /^(lambda|alpha|l1|l2|ridge|mixing|weight-?decay)/i;
 /** End of the first clock: the time before it, for starting and loading, is not compared. */
 export const beganAt = ({ steps }: Run): number => steps[0]?.at ?? 0;
 
-/** A metric of quality that all models have. */
+/** A quality metric that all runs' models have. */
 export function commonScore(runs: readonly Named[]): string | undefined {
   const [first = {}, ...others] = runs.map(({ run }) => scoresOf(run));
   return Object.keys(first).find((name) => others.every((scores) => name in scores));
@@ -90,7 +90,7 @@ function scoreComparison(runs: readonly Named[], differs: string): Sentence {
   ];
 }
 
-/** Seconds until each run reached an objective that all have reached. */
+/** The best value of `metric` that all runs reached, and when each run reached it, in seconds. */
 export function arrivalsOf(runs: readonly Named[], metric: string) {
   const sign = isBetterHigh(metric) ? -1 : 1;
   const costs = runs.map(({ run }) =>
@@ -121,7 +121,7 @@ export function comparisonOf(runs: readonly Named[]): Sentence {
     .map(({ name, run, at }) => ({ name, seconds: at - beganAt(run) }))
     .sort((a, b) => a.seconds - b.seconds);
   const [first, second] = arrivals as [(typeof arrivals)[0], (typeof arrivals)[0]];
-  // Differences of less than a tenth of a second are random.
+  // Adding 0.1 s to both discounts differences below a tenth of a second, which are noise.
   const times = (second.seconds + 0.1) / (first.seconds + 0.1);
   const goal = `${metricName(metric)} ${short(found.value)}`;
   const name = { text: first.name, tone: 'good' } as const;

@@ -2,7 +2,7 @@
 import type { Step } from './progress.ts';
 import type { Run } from './run.ts';
 
-/** Finished and total number of the counted units: passes, or values of λ. */
+/** Progress so far and the total, counted in passes or in values of λ. */
 export function shareOf(
   step: Step | undefined,
 ): { done: number; all: number; noun: string } | undefined {
@@ -11,7 +11,7 @@ export function shareOf(
   return passes === undefined ? undefined : { done: pass ?? 0, all: passes, noun: 'pass' };
 }
 
-/** Passes or clocks per second, over the last steps. After a restart passes are counted anew from an earlier one. */
+/** Passes or clocks per second over the last steps. Steps before a restart are ignored, since it rewinds the count. */
 export function rateOf({
   steps: all,
   restarts,

@@ -39,7 +39,7 @@ function workersOf({ accounts: { all }, hosts }: Run): readonly Party[] {
   });
 }
 
-/** At most `most` parties, with the longest work per clock, by their numbers. Empty before the first clock ends. */
+/** The `most` parties with the longest work per clock, in order of number. Empty before the first clock ends. */
 export function partiesOf(run: Run, each: 'host' | 'worker', most: number) {
   const all = each === 'host' ? hostsOf(run) : workersOf(run);
   const begun = all.some(({ account }) => account.clocks > 0);

@@ -4,7 +4,7 @@ import type { Progress } from '../../program/events.ts';
 
 export type Step = { readonly at: number; readonly clock: number; readonly values: Progress };
 
-/** The numbers among reported values; null stands for NaN or infinity, as in JSON. */
+/** The numeric values of a report. JSON writes NaN and infinity as null, which becomes NaN here. */
 export function numbersOf(values: Readonly<Record<string, unknown>>): Progress {
   const numbers = Object.entries(values).flatMap(([name, value]) => {
     const number = value === null ? NaN : value;
@@ -15,13 +15,16 @@ export function numbersOf(values: Readonly<Record<string, unknown>>): Progress {
 
 const isWhole = (value: number | undefined) => Number.isSafeInteger(value) && value! >= 0;
 
-/** True if a value counts progress: passes and their rows, or values of λ. In programs with other numbers: a result. */
+/**
+ * True if `name` is a progress counter, not a metric: passes and their rows, or values of λ. These names count only if
+ * `pass` or `value` is a whole number, since a user's program may use them for results.
+ */
 export function isCount(name: string, values: Progress): boolean {
   if (['pass', 'passes', 'rows'].includes(name)) return isWhole(values['pass']);
   return ['value', 'values'].includes(name) && isWhole(values['value']) && 'values' in values;
 }
 
-/** Settings of the current step: they need not become small or large. */
+/** Reported values that describe the current step, not quality: neither higher nor lower is better. */
 export const settings = new Set(['updates', 'lambda', 'nonzeros', 'nodes']);
 
 /** Known metrics, the most meaningful first; others belong to users' programs. */
@@ -39,7 +42,7 @@ const known = [
   'drift',
 ];
 
-/** Names of numbers for a curve, the most meaningful first. */
+/** Names of the metrics that can be plotted, the most meaningful first. */
 export function metricsOf(steps: readonly Step[]): readonly string[] {
   const counts = new Map<string, number>();
   for (const { values } of steps)
@@ -50,7 +53,7 @@ export function metricsOf(steps: readonly Step[]): readonly string[] {
   const rank = (name: string) => {
     const place = known.indexOf(name);
     const count = counts.get(name)!;
-    // A number with few points among many steps has no curve yet.
+    // A metric with too few points for a curve goes last.
     const rare = count < 4 && count * 3 < most ? known.length + 1 : 0;
     return rare + (place < 0 ? known.length : place);
   };
@@ -64,7 +67,7 @@ export const isBetterLow = (name: string) =>
   !isBetterHigh(name) &&
   /objective|loss|error|rmse|mse$|mae$|inertia|perplexity|distance|brier|deviance/i.test(name);
 
-/** True if a number shows how near the end is, not how good the model is. */
+/** True if a metric measures convergence, not the model's quality. */
 export const isSign = (name: string) => ['gap', 'gapMet', 'drift'].includes(name);
 
 /** Converts `trainRmse` to train RMSE. */
@@ -88,12 +91,12 @@ export type Trend = {
 
 /** Number of steps that determine a trend. */
 const looksAt = 5;
-/** Smallest change per pass that counts. */
+/** Smallest relative change per pass that counts as a trend. */
 const least = 2e-4;
 
 type Point = readonly [number, number];
 
-/** Slope of the line through points, and its standard error. */
+/** Slope of the least-squares line through the points, and its standard error. */
 function slopeOf(points: readonly Point[]): readonly [slope: number, error: number] {
   const n = points.length;
   const mean = (place: 0 | 1) => points.reduce((sum, point) => sum + point[place], 0) / n;

@@ -17,7 +17,7 @@ const isAccuracy = (name: string) => /accuracy$/i.test(name) && !/balanced/i.tes
 export const scoreText = (name: string, value: number): string =>
   /accuracy$/i.test(name) ? `${(100 * value).toFixed(1)}\u00a0%` : short(value);
 
-/** Metrics of quality, metrics of unseen rows first. */
+/** The run's quality metrics, with held-out metrics first. */
 export function scoresOf({ end }: Run): Readonly<Record<string, number>> {
   const { metrics = {}, unseen } = end?.done ?? {};
   const all = Object.entries({ ...unseen?.metrics, ...metrics, ...unseen?.metrics });
@@ -38,7 +38,7 @@ export function resultSentence(run: Run): Sentence | undefined {
     const [found = '', guess = ''] = headline(unseen.report, which).map(unbroken);
     return [{ text: found, tone: 'good' }, `; ${guess}.`];
   }
-  // The next sentence mentions the objective.
+  // Leave out the objective: the sentence after this one reports it.
   const scores = Object.entries(scoresOf(run)).filter(([, own]) => own !== objective);
   const [name, value] = scores.find(([own]) => isAccuracy(own)) ?? scores[0] ?? [];
   if (name === undefined || value === undefined) return undefined;

@@ -5,11 +5,11 @@ import { Accounts } from './accounts.ts';
 import { numbersOf, type Step } from './progress.ts';
 import { Thinned } from './thinned.ts';
 
-/** Most points of a curve: more than a screen can show. */
+/** Maximum points per curve: more than a screen can show. */
 const pointsMax = 1500;
-/** Most messages that are kept, the latest of each kind. */
+/** Maximum number of messages kept of each kind; the oldest are dropped. */
 const notesMax = 200;
-/** Half-life of the values that describe the present of a live run. */
+/** Half-life of the `now` accounts, which describe the recent past of a live run. */
 const nowMs = 10_000;
 
 /** The values of a host's status that are drawn against time. */
@@ -47,7 +47,7 @@ const momentOf = (at: number, { workers, memoryBytes, links }: HostStatus): Mome
   bytesSent: links.reduce((sum, link) => sum + link.bytesSent, 0),
 });
 
-/** The objective and metrics of a result as numbers, also where JSON had null for them. */
+/** Restores NaN in a result's objective and metrics, which JSON wrote as null. */
 function withNumbers(line: EndLine): EndLine {
   const { done } = line;
   if (done === undefined) return line;
@@ -60,7 +60,7 @@ export class Run {
   at = 0;
   begin: BeginLine | undefined;
   end: EndLine | undefined;
-  /** Accounts since the start, and of the last moments. */
+  /** `all`: accounts since the start. `now`: accounts of the recent past. */
   accounts = { all: new Accounts(false), now: new Accounts(false, nowMs) };
   /** Number of restarts after a host was lost; time and reason of the last one. */
   restarts = { count: 0, at: 0, text: '' };
@@ -123,7 +123,7 @@ export class Run {
         if (speaks) this.#phases.add(line);
         return;
       case 'status':
-        // The time before a host's first status was for starting and reading.
+        // A host's time before its first status is not counted: it went into starting and reading.
         if (host.status) for (const one of Object.values(this.accounts)) one.add(host.status, line);
         host.status = line;
         if (line.workers.length > 0) host.moments.add(momentOf(at, line));

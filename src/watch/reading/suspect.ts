@@ -1,5 +1,5 @@
-// Finds the slow host, or the slow worker of a single one: the one that others wait for, or else the one with the
-// longest work per clock.
+// Finds the straggler among the hosts, or among the workers of a single host. It is the party that others wait for, or
+// else the host with the longest work per clock.
 import { pace, waitOf, type Accounts } from './accounts.ts';
 
 export type Suspect = {
@@ -10,9 +10,9 @@ export type Suspect = {
   readonly times: number;
 };
 
-/** Least share of waiting time that matters. */
+/** Minimum share of time spent waiting that is worth reporting. */
 export const notable = 0.1;
-/** A party is the cause if others wait for it this many times as long as for the next. */
+/** A party is blamed if others wait for it at least this many times as long as for the runner-up. */
 const standsOut = 2;
 /** A party is slow if its work per clock is this many times the median. */
 const slower = 1.3;

@@ -1,5 +1,5 @@
-// A long series in bounded memory: when it is full, every other item is dropped, and from then on only every
-// second, fourth and so on is added.
+// Downsamples a long series into bounded memory: when it is full, every other item is dropped, and from then on items
+// are kept at half the rate.
 export class Thinned<T> {
   readonly #most: number;
   #kept: T[] = [];
@@ -23,7 +23,7 @@ export class Thinned<T> {
     this.#every *= 2;
   }
 
-  /** Items spread evenly over all, with the first and the latest. */
+  /** Evenly spaced items of the series, including the first and the latest. */
   get items(): readonly T[] {
     const latest = this.#latest;
     if (latest === undefined || this.#kept.at(-1) === latest) return this.#kept;

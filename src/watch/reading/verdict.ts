@@ -29,9 +29,9 @@ const good = (text: string): Part => ({ text, tone: 'good' });
 const bad = (text: string): Part => ({ text, tone: 'bad' });
 const slow = (text: string): Part => ({ text, tone: 'slow' });
 
-/** Duration of a clock below which its end takes about as long as its work. */
+/** In a clock shorter than this, synchronisation takes about as long as the work. */
 const shortClockMs = 5;
-/** Waiting in shorter trainings does not matter. */
+/** Delays are not reported for trainings shorter than this. */
 const shortRunSeconds = 10;
 
 const valueText = ({ name, value }: Trend) => `${metricName(name)} ${short(value)}`;
@@ -41,7 +41,7 @@ const changeText = ({ rate, per }: Trend) => `${share(rate)} a ${per}`;
 const moves = ({ name, going }: Trend) =>
   (going === 'better') === isBetterHigh(name) ? 'rises' : 'falls';
 
-/** For a run that is going on. */
+/** Describes the trend of a run that is still going. */
 function trendSentence(trend: Trend): Sentence {
   const from = trend.best === undefined ? '' : `, after ${short(trend.best)} at its best`;
   switch (trend.going) {
@@ -122,7 +122,7 @@ function suspectSentence(accounts: Accounts, suspect: Suspect, past: boolean): S
   ];
 }
 
-/** For parties that wait for each other equally. */
+/** Describes parties that wait for each other about equally. */
 function exchangeSentence(accounts: Accounts, past: boolean): Sentence {
   const { total } = accounts;
   const much = `${share(total.waited / total.time)} of their time`;
@@ -132,14 +132,14 @@ function exchangeSentence(accounts: Accounts, past: boolean): Sentence {
   return [`${head}: a clock has only ${duration(ms / 1000)} of work.`];
 }
 
-/** A host reports its state several times a second, unless it is stopped. */
+/** A host counts as silent after this long: a running one reports several times a second. */
 const silentSeconds = 1;
 
-/** True for a host that has stopped reporting: its last state may be long over. */
+/** True for a host that has stopped reporting: its last status may be out of date. */
 export const isSilent = ({ at }: Run, { status, heardAt }: HostTrack): boolean =>
   status !== undefined && at - heardAt >= silentSeconds;
 
-/** Names a host that says nothing, while others wait for it. */
+/** Names a host that has stopped reporting, if there is one. */
 function silentSentence(run: Run): Sentence | undefined {
   const { hosts, at } = run;
   const silent = hosts.find((host) => isSilent(run, host));
@@ -181,7 +181,7 @@ function delayOf({ accounts: { all, now }, end }: Run, past: boolean): Sentence 
   return [`Nothing ${held} it back: workers ${compute} ${computed}.`];
 }
 
-/** The reason why no more lines come, for a run without a last line. */
+/** Why no more lines arrive for a run that has no `end` line. */
 export type Silence = 'lost' | 'unfinished';
 
 function goneSentence({ at }: Run, over: Silence, trend: Trend | undefined): Sentence {
@@ -193,7 +193,7 @@ function goneSentence({ at }: Run, over: Silence, trend: Trend | undefined): Sen
   return [bad(head), ` after ${duration(at)}: ${why}.${last}`];
 }
 
-/** The failure of a run, and its remedy in place of the main delay. */
+/** The verdict of a failed run. The remedy takes the place of the cause of delay. */
 function faultSentences({ fault, exitCode }: EndLine): Verdict {
   const { code, message = `it ended with exit code ${exitCode}` } = fault ?? {};
   const [first = '', advice] = message.split('\n');

@@ -1,12 +1,12 @@
-// Lines for pages that open late or read slowly, in bounded memory.
+// Buffers lines, in bounded memory, for pages that open late or read slowly.
 //
-//   Backlog   all that has happened: curves thinned, the latest of what was said
-//   Pending   what a client has not got yet: of each host's status the latest
+//   Backlog   the run's history: downsampled curves, and the latest messages
+//   Pending   lines that a client has not received yet; only the latest status of each host
 import { limits } from '../../base/limits.ts';
 import { frequent, type LogLine } from '../log-line.ts';
 import { Thinned } from '../reading/thinned.ts';
 
-/** A line as it is sent, and its number. */
+/** A serialised line, and its sequence number. */
 type Entry = { readonly place: number; readonly text: string };
 
 const keyOf = (line: LogLine) => ('rank' in line ? `${line.kind} ${line.rank}` : line.kind);
@@ -37,7 +37,7 @@ export class Backlog {
     return [...curves, ...this.#said].sort((a, b) => a.place - b.place).map(({ text }) => text);
   }
 
-  /** Halves the lines that take most room; returns false when nothing is left to halve. */
+  /** Halves the largest group of lines. Returns false when nothing is left to halve. */
   #shrink(): boolean {
     const sizes = [...this.#curves.values()].map((curve) => ({ curve, size: sizeOf(curve.items) }));
     const largest = sizes.reduce<(typeof sizes)[0] | undefined>(

@@ -1,7 +1,7 @@
 // The dashboard of a live run: the page, and the lines of the run as server-sent events.
 //
-//   run ── line ──▶ backlog ── all so far ──▶ a client that comes
-//              └──▶ pending, one a client ── every pageBeatMs, if it has read ──▶ client
+//   run ── line ──▶ backlog ── all so far ──▶ a new client
+//              └──▶ pending, per client ── every pageBeatMs, if the client keeps up ──▶ client
 import type { ServerResponse } from 'node:http';
 import { once } from 'node:events';
 import { limits } from '../../base/limits.ts';
@@ -19,7 +19,7 @@ type Client = { readonly response: ServerResponse; readonly pending: Pending };
 const message = (texts: readonly string[]) => `data: [${texts.join(',')}]\n\n`;
 
 function flush({ response, pending }: Client): void {
-  // A client that reads more slowly than lines come gets them later, or is disconnected, instead of delaying the run.
+  // A slow client gets its lines later, or is disconnected: it never delays the run.
   if (response.writableNeedDrain) return;
   const texts = pending.take();
   if (texts.length > 0) response.write(message(texts));
@@ -28,14 +28,14 @@ function flush({ response, pending }: Client): void {
 export type Dashboard = LineListener & { readonly address: string };
 
 type DashboardOptions = {
-  /** 0: a free one. */
+  /** 0 picks a free port. */
   readonly port: number;
   readonly name: string;
-  /** File with the token of the address; undefined: a fresh one. */
+  /** File with the token for the URL. Without it, a new token is generated. */
   readonly tokenFile?: string | undefined;
 };
 
-/** @throws ERR_CONFIG when the port or the token cannot be had */
+/** @throws ERR_CONFIG when the port cannot be opened, or the token file cannot be used */
 export async function openDashboard(options: DashboardOptions): Promise<Dashboard> {
   const { port, name, tokenFile } = options;
   const token = tokenFile === undefined ? undefined : tokenIn(tokenFile);
@@ -71,7 +71,7 @@ export async function openDashboard(options: DashboardOptions): Promise<Dashboar
       run.add(line);
       for (const client of clients) {
         client.pending.add(line, text);
-        // The client connects again, and gets all lines until then.
+        // The client then reconnects, and gets the backlog.
         if (client.pending.isFull) client.response.destroy();
       }
     },

@@ -18,19 +18,19 @@ type Asked = {
 
 type Refusal = { readonly status: number; readonly text: string };
 
-/** Through a tunnel the port may be another one. */
+/** Allowed Host headers. Any port is accepted, since a tunnel may use another one. */
 const ownNames = /^(127\.0\.0\.1|localhost|\[::1\])(:\d+)?$/;
 
 const hashOf = (text: string) => createHash('sha256').update(text).digest();
 
-/** The requested path, such as `events` or the empty one of the page itself; or the reason for refusing it. */
+/** Returns the requested path (`events`, say, or '' for the page itself), or the reason for refusing the request. */
 export function readRequest(
   { method, url = '', host = '' }: Asked,
   token: string,
 ): string | Refusal {
   if (!ownNames.test(host)) return { status: 403, text: 'Only this computer is answered here.' };
   const [, given = '', ...path] = url.replace(/\?.*$/, '').split('/');
-  // Compares hashes, so that the duration tells nothing about the token.
+  // Compares hashes in constant time, so that timing reveals nothing about the token.
   if (!timingSafeEqual(hashOf(given), hashOf(token))) {
     return { status: 404, text: 'The address needs all that perpetuum printed.' };
   }
@@ -38,7 +38,7 @@ export function readRequest(
   return path.join('/');
 }
 
-/** Handlers by path: `events`, or the empty one of the page itself. */
+/** Handlers by path: `events`, say, or '' for the page itself. */
 export type Answers = ReadonlyMap<string, (response: ServerResponse) => void | Promise<void>>;
 
 type Site = {
@@ -77,7 +77,7 @@ async function respond(
     const answer = answers.get(asked);
     if (answer === undefined) return refuse(response, { status: 404, text: 'Not here.' });
     await answer(response);
-    // Limits the time for reading an answer. A stream has no limit.
+    // Limits the time that a client has to read a response. Event streams have no limit.
     if (response.writableEnded) response.setTimeout(limits.pageRequestMs);
   } catch (error) {
     if (response.headersSent) response.destroy();
@@ -85,7 +85,7 @@ async function respond(
   }
 }
 
-/** @param port 0: a free one. @throws ERR_CONFIG when the port cannot be had */
+/** `port` 0 picks a free port. @throws ERR_CONFIG when the port cannot be opened */
 export async function openSite(
   port: number,
   answers: Answers,

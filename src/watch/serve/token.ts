@@ -1,11 +1,11 @@
-// The secret part of a page's address: made for each run, or kept in a file, so that the address stays the same.
+// The secret token in a page's URL: generated for each run, or kept in a file so that the URL stays the same.
 import { randomBytes } from 'node:crypto';
 import { closeSync, fstatSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { SystemError } from '../../base/errors.ts';
 
 export const freshToken = () => randomBytes(16).toString('base64url');
 
-/** Characters of an address that cannot be guessed. */
+/** A valid token: URL-safe, and too long to guess. */
 const tokenForm = /^[\w-]{16,128}$/;
 
 function refused(path: string, rule: string, next: string): SystemError {
@@ -23,7 +23,10 @@ function make(path: string): void {
   }
 }
 
-/** The token in a file, which is made if it is missing. @throws ERR_CONFIG if others may read it, or it has no token */
+/**
+ * Reads the token from a file, which is created if it is missing.
+ * @throws ERR_CONFIG if others may read the file, or it holds no valid token
+ */
 export function tokenIn(path: string): string {
   make(path);
   let file: number | undefined;

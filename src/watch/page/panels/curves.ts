@@ -12,7 +12,7 @@ type Drawing = {
   readonly note: string;
 };
 
-/** `label`: what the chart shows; undefined from `drawingOf`: there is nothing to draw. */
+/** `label` describes the chart for screen readers. `drawingOf` returns undefined if there is nothing to draw. */
 function curvesPanel(
   title: string,
   label: string,
@@ -26,7 +26,7 @@ function curvesPanel(
   });
 }
 
-/** Hosts that have reported several times; one alone has no curves. */
+/** Hosts that have reported more than once. Empty if there are fewer than two such hosts. */
 function toldBy({ hosts }: Run): readonly HostTrack[] {
   const told = hosts.filter(({ moments }) => moments.items.length > 1);
   return told.length < 2 ? [] : told;
@@ -34,7 +34,7 @@ function toldBy({ hosts }: Run): readonly HostTrack[] {
 
 type Point = Curve['points'][number];
 
-/** Lags behind the fastest host, at the times of the host's own status. */
+/** Each host's lag behind the fastest host, at the times of its own status reports. */
 function lagsOf(hosts: readonly HostTrack[]): readonly (readonly Point[])[] {
   const all = hosts.map(({ moments }) => moments.items);
   const places = hosts.map(() => 0);
@@ -67,7 +67,7 @@ export const lagPanel = () =>
     };
   });
 
-/** Memory of every host process; for a single host it is a number at the top. */
+/** Memory of every host process. A single host's memory is shown in the header instead. */
 export const memoryPanel = () =>
   curvesPanel('Memory', 'Memory of host processes', (run) => {
     const told = toldBy(run);
@@ -83,7 +83,7 @@ export const memoryPanel = () =>
     };
   });
 
-/** Picked and rejected variables of a dynamic schedule, and its falling priorities. */
+/** Priorities of the variables that a dynamic schedule picks over time, and the share that it rejects. */
 export const schedulePanel = () =>
   curvesPanel('Schedule', 'Priorities of picked variables', ({ phases }) => {
     const told = phases.filter(({ priorities }) => priorities.length > 0);

@@ -1,4 +1,4 @@
-// Use of time by every host, or by every worker of a single one, and who waits for whom.
+// The panel that shows how each host spends its time (each worker, on a single host), and who waits for whom.
 import { pace, waitOf } from '../../reading/accounts.ts';
 import type { Account, Accounts, Target } from '../../reading/accounts.ts';
 import { partiesOf, type Party } from '../../reading/parties.ts';
@@ -37,12 +37,12 @@ function row({ name, host, account, clock, isSlow }: Party): HTMLElement {
   return made;
 }
 
-/** Largest number of rows and columns of the matrix, which has the parties with the most waiting. */
+/** Maximum rows and columns of the wait matrix. It shows the parties with the most waiting. */
 const waitingMost = 8;
 /** Smallest share of the time that is shown. */
 const least = 0.005;
 
-/** Parties by the total time that they waited and were waited for. */
+/** Parties, ordered by the total time that they waited and were waited for, the largest first. */
 function involvedIn({ parties }: Accounts): readonly Target[] {
   const targets = new Set<Target>(parties.flatMap(([party, { seen }]) => [party, ...seen.keys()]));
   const all = [...targets].map((target) => {

@@ -8,13 +8,13 @@ type Lists = {
   readonly lists: readonly {
     readonly head?: string;
     readonly bars: readonly Bar[];
-    /** Value of a full bar; without it the largest is full. */
+    /** Value of a full bar. Default: the largest value. */
     readonly whole?: number;
   }[];
   readonly note: string;
 };
 
-/** Undefined from `listsOf`: there is nothing to show. */
+/** `listsOf` returns undefined if there is nothing to show. */
 function listsPanel(title: string, listsOf: (run: Run) => Lists | undefined): Panel {
   const body = h('div');
   return panelOf({ title }, body, (run) => {
@@ -37,7 +37,7 @@ function sumsOf(values: Sums): Sums {
   return [...sums].sort(([, a], [, b]) => b - a);
 }
 
-/** Most bars; the last one includes all larger lags. */
+/** Maximum number of bars; the last one includes all larger lags. */
 const lagsMost = 11;
 
 /** Staleness of the workers' reads, compared with the bound of the run. */
@@ -49,7 +49,7 @@ export const stalenessPanel = () =>
     const histograms = isTold ? told : [end?.done?.stalenessHistogram ?? []];
     const bound = statuses[0]?.stalenessBound ?? undefined;
     const longest = Math.max(0, ...histograms.map(({ length }) => length));
-    // Under a small bound the chart has every lag that the bound allows, even if no read had it.
+    // With a small bound, show every lag that it allows, even if no read had that lag.
     const allowed = bound !== undefined && bound < lagsMost ? bound + 1 : 0;
     const count = Math.max(longest, allowed);
     const reads = Array.from({ length: Math.min(count, lagsMost) }, () => 0);
@@ -79,7 +79,7 @@ export const trafficPanel = () =>
       own.map((link) => [`host ${rank} → ${link.rank}`, link.bytesSent] as const),
     );
     const tables = statuses.flatMap(({ tables: own }) =>
-      // Tables of the library, whose names begin with #, hold the sums of programs.
+      // Internal tables, whose names begin with #, hold the sums of programs.
       own.map(({ name, bytesSent }) => [name.startsWith('#') ? 'sums' : name, bytesSent] as const),
     );
     const sentBy = (values: Sums) => sumsOf(values).filter(([, sum]) => sum > 0);
@@ -101,7 +101,7 @@ export const trafficPanel = () =>
 
 const [tablesMost, rowsMost] = [3, 5];
 
-/** True if one row has far more updates than the next ones. */
+/** True if the busiest row has far more updates than the least busy of the listed rows. */
 const standsOut = (updates: readonly number[]) =>
   updates.length > 0 && Math.max(...updates) >= 1.5 * Math.min(...updates);
 
@@ -114,7 +114,7 @@ export const rowsPanel = () =>
       const [{ rows }] = own as [(typeof own)[0]];
       const hot = own.flatMap((table) => table.hot);
       const sums = sumsOf(hot.map(({ row, updates }) => [`row ${row}`, updates] as const));
-      // In a small table every row has many updates; names with # belong to tables of the library.
+      // Skip small tables, where every row has many updates, and internal tables, whose names begin with #.
       const isTelling = rows > rowsMost && !name.startsWith('#');
       if (!isTelling || !standsOut(sums.map(([, updates]) => updates))) return [];
       const bars = sums.slice(0, rowsMost).map(([row, updates]) => {

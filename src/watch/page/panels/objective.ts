@@ -10,7 +10,7 @@ import { framed, selection, type Shown } from '../panel.ts';
 const axes = ['time', 'pass', 'clock'] as const;
 type Axis = (typeof axes)[number];
 
-/** Ratio of the largest to the smallest value from which on the scale is logarithmic. */
+/** The scale is logarithmic if the largest value exceeds the smallest by more than this factor. */
 const wideRange = 10;
 
 /** `from`: number of seconds at the beginning of the run that are left out. */
@@ -27,7 +27,7 @@ function isWide(curves: readonly Curve[]): boolean {
   return ys.length > 0 && Math.min(...ys) > 0 && Math.max(...ys) > wideRange * Math.min(...ys);
 }
 
-/** `changed` is called when another axis or number is selected. */
+/** `changed` is called when another axis or metric is selected. */
 export function objectivePanel(changed: () => void) {
   const chart = lineChart('Progress, arrow keys read values');
   const metric = selection<string>('What is drawn', changed);
