@@ -1,6 +1,6 @@
-// Scales columns to count alike. Columns of a table have units: a salary is not more important than an age because
-// its numbers are larger. This is the default of the command line, unless the columns have one unit, or --lambda gives a
-// penalty in their units.
+// Decides whether to standardise columns. Table columns have different units: a salary is not more important than an
+// age because its numbers are larger. The command line standardises by default, unless all columns share one unit, or
+// --lambda gives a penalty in the columns' units.
 import type { Dataset, Samples } from '../data/dataset.ts';
 import type { Session, LooseModel } from '../models/contract/model.ts';
 import { areOfOneUnit, isOfOneScale, spreadOf, tellOfScales } from '../models/moments.ts';
@@ -9,12 +9,12 @@ import type { TrainJob } from './job.ts';
 
 type Trained = { readonly model: Pick<LooseModel, 'purpose'>; readonly data: Dataset };
 
-/** Least number of rows for each column with which weights can be learnt well without a penalty. */
+/** Minimum rows per column for weights to be learnt well without a penalty. */
 const rowsMin = 10;
 
 /**
- * True if columns that vary more should count more. In distances, that holds for pixels. In weights that are learnt
- * from few rows, it holds for columns of one unit, where columns that hardly vary are noise.
+ * True if columns with more variance should count more. For distances, this holds for pixels. For weights learnt from
+ * few rows, it holds if the columns share one unit: nearly constant columns are then noise.
  */
 async function isSizeTold(
   session: Session,
@@ -32,10 +32,7 @@ async function tellOfPenalty(session: Session, data: Samples): Promise<void> {
   tellOfScales(session, data, { ...(await spreadOf(session, data)), remedy });
 }
 
-/**
- * The job with scaled columns, if `job.alike` asks for it and the data is a table whose columns have units of their
- * own.
- */
+/** Sets `standardize` in the job if `job.alike` asks for it and the columns of the table have different units. */
 export async function withAlikeColumns(
   session: Session,
   job: TrainJob,

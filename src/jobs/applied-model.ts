@@ -1,4 +1,4 @@
-// A saved model on a host, for jobs that apply it to data: predict, evaluate, explain, recommend, topics.
+// Loads a saved model into a host, for jobs that apply it to data: predict, evaluate, explain, recommend, topics.
 import { unreachable } from '../base/assert.ts';
 import { SystemError } from '../base/errors.ts';
 import { soloWorld } from '../base/world.ts';
@@ -21,7 +21,7 @@ export type AppliedModel = Awaited<ReturnType<typeof openModel>> & {
   readonly session: Session;
 };
 
-/** Opens the model of a job on a host of its own. `readsRows`: see `openModel`. */
+/** Opens the job's model on a new host. `readsRows`: see `openModel`. */
 export const withModel = <T>(
   { modelDirectory, threads, typed = [] }: Pick<PredictJob, 'modelDirectory' | 'threads' | 'typed'>,
   hooks: JobHooks,
@@ -35,7 +35,7 @@ export const withModel = <T>(
     return use({ ...opened, host, session });
   });
 
-/** The error of a command for models that `can` do something. `other`: what to use instead. */
+/** The error for a model that a command does not support. `can` selects those it supports. `other`: advice. */
 export async function notAble(
   directory: string,
   { model }: TrainedModel,
@@ -47,7 +47,7 @@ export async function notAble(
   return new SystemError('ERR_CONFIG', rule + other);
 }
 
-/** Facts about the users and items of a model: their numbers, text ids if any, and columns. */
+/** The users and items of a model: their counts, their text ids if any, and their columns. */
 export function ratingFacts(trained: TrainedModel): RatingsFacts {
   const { users, items, userBase, itemBase, columns } = trained.facts as unknown as Ratings;
   const ids = (name: 'userIds' | 'itemIds') => {
@@ -76,7 +76,7 @@ export function readAs(
   }
 }
 
-/** Like `readAs`, with loader threads for these files alone. */
+/** Like `readAs`, but starts loader threads just for these files. */
 export const readFiles = (
   reading: Omit<Reading, 'pool'>,
   paths: readonly string[],

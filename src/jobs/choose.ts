@@ -1,4 +1,4 @@
-// `train auto`: the job goes on with the model that suits its data best, as if that had been asked for.
+// `train auto`: picks the model that suits the data best, and continues the job as if it had been requested.
 import type { Choice, Chooser } from '../models/auto/model.ts';
 import type { Model, TrainRequest } from '../models/contract/model.ts';
 import { defaultsOf, type ModelOptions } from '../models/contract/options.ts';
@@ -12,7 +12,7 @@ import type { Loaded } from './train-result.ts';
 const jobWith = (job: TrainJob, { name, options }: Model<Samples>, given: ModelOptions) =>
   ({ ...job, model: name, options: { ...defaultsOf(options), ...given } }) as TrainJob;
 
-/** `request`: what the training asks of any model. */
+/** `request`: the part of the training request that is the same for all models. */
 export async function withChoice(
   { choose }: Chooser,
   loaded: Omit<Loaded, 'model'>,
@@ -22,7 +22,9 @@ export async function withChoice(
   allHooks.onEndable?.((by) => host.endEarly?.(by));
   const { task = 'auto' } = job.options;
   let coded: Promise<Read> | undefined;
-  /** Plain numbers are the same to all models; trees take categories and gaps of a table as they are. */
+  /**
+   * Trees take a table's categories and missing cells unencoded, so it is read again for them. Others share `loaded`.
+   */
   const readAs = (model: Model<Samples>): Promise<Read> | Read => {
     if (model.coded !== true || request.data.schema === undefined) return loaded;
     const quiet = { ...hooks, onEvent: () => undefined };

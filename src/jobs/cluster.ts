@@ -1,4 +1,4 @@
-// Joins the hosts of a job: converts this host's place to settings of the mesh, and checks that the jobs are equal.
+// Connects the hosts of a job: turns this host's `ClusterPlace` into mesh settings, and checks that all jobs match.
 import { basename } from 'node:path';
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
@@ -11,7 +11,7 @@ import type { JobHooks, TrainJob } from './job.ts';
 
 declare const PERPETUUM_VERSION: string;
 
-/** Deltas are sent unrounded, at once when a clock ends. */
+/** Deltas are sent at full precision, as soon as a clock ends. */
 export const plainSending: Sending = {
   bytesPerSecond: undefined,
   early: false,
@@ -61,8 +61,8 @@ async function checkTerms(world: World, job: TrainJob): Promise<void> {
 }
 
 /**
- * Warns of trouble with a connection, unless the run is stopped meanwhile: a host that fails breaks its connections,
- * and its own error gives the reason.
+ * Warns of a connection problem after a delay, unless the run has stopped by then. A failing host breaks its
+ * connections, and its own error explains more than the warning.
  */
 function warnLater(text: string, { signal, onEvent }: JobHooks): void {
   const warn = () => {
@@ -72,9 +72,8 @@ function warnLater(text: string, { signal, onEvent }: JobHooks): void {
 }
 
 /**
- * Waits until all hosts of the job have joined; rank 0 reports the address where it listens. @throws ERR_PEER_LOST
- * naming the ranks that did not come, ERR_CONFIG when refused, or when they
- *   have different jobs.
+ * Waits until all hosts of the job have joined. Rank 0 reports the address where it listens.
+ * @throws ERR_PEER_LOST naming the missing ranks; ERR_CONFIG if this host is refused, or if the hosts' jobs differ
  */
 export async function joinHosts(
   host: Host,

@@ -1,5 +1,5 @@
-// The convert job: converts a saved model to ONNX, a model of trees to XGBoost's JSON, or a network for PyTorch; and
-// converts a model in ONNX, of XGBoost or of LightGBM to a saved model.
+// The convert job. Exports a saved model to ONNX, trees to XGBoost's JSON, or a network to PyTorch.
+// Imports an ONNX, XGBoost or LightGBM model as a saved model.
 import { readFile, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { SystemError } from '../base/errors.ts';
@@ -28,7 +28,7 @@ type OtherModel = Pick<TrainedModel, 'model' | 'facts'> & {
   readonly notes?: readonly string[];
 };
 
-/** The tensors of a model by name, as f32 or as i32 numbers; empty for one that it lacks. */
+/** Looks up a model's tensors by name, as f32 or i32. A missing tensor is empty. */
 function openTensors(arena: Arena, { tensors }: TrainedModel) {
   const find = (name: string) => {
     const { shape = [0], at = 0 } = tensors.find((tensor) => tensor.name === name) ?? {};
@@ -45,7 +45,7 @@ function openTensors(arena: Arena, { tensors }: TrainedModel) {
   return { floats, integers };
 }
 
-/** The content of a file of trees for XGBoost. */
+/** A tree model as XGBoost's JSON. */
 function treesText(arena: Arena, trained: TrainedModel, from: string): string {
   if (!trained.tensors.some(({ name }) => name === 'nodes')) {
     const rule = `${from} must hold a model of boosting or random-forest, or the result be a FILE.onnx`;
@@ -100,10 +100,10 @@ async function writeOther(arena: Arena, { from, to }: ConvertJob): Promise<strin
   return model;
 }
 
-/** First byte of an ONNX file, before the number of its format. The other formats are texts. */
+/** First byte of an ONNX file: the tag of its format version. The other formats are text. */
 const onnxBegins = 8;
 
-/** A model of another program. */
+/** Reads an ONNX, XGBoost or LightGBM model. */
 async function readOther(from: string): Promise<OtherModel> {
   const bytes = await readFile(from);
   if (bytes[0] === onnxBegins || from.endsWith('.onnx')) {

@@ -1,6 +1,6 @@
-// Decides whether labels are classes or numbers to predict, if the options do not say it. Labels are read as classes
-// first, unless the first rows of a table have fractions. If the labels look like numbers
-// (models/contract/label-shape.ts), the files are read again.
+// Decides whether labels are classes or numbers, if the options do not say. Labels are first read as classes, unless
+// the first rows of a table have fractions. If they then look like numbers (models/contract/label-shape.ts), the files
+// are read again.
 import { SystemError } from '../base/errors.ts';
 import { loadSamples } from '../data/load-samples.ts';
 import { shapeOfLabels, type LabelShape } from '../models/contract/label-shape.ts';
@@ -14,7 +14,7 @@ type Reader = Parameters<typeof loadSamples>[2];
 const isOfData = (error: unknown): error is SystemError =>
   error instanceof SystemError && error.code === 'ERR_DATA';
 
-/** Labels outside of tables have no column name. */
+/** Records why the labels are classes or numbers. Only tables have a name for the label column. */
 function decided(found: LoadedSamples, why: string): LoadedSamples {
   const { labels } = found;
   if (labels === 'none') return found;
@@ -22,7 +22,7 @@ function decided(found: LoadedSamples, why: string): LoadedSamples {
   return { ...found, label: { ...label, labels, why } };
 }
 
-/** Decides for one of several columns to predict whether it has classes or numbers. */
+/** Decides whether one of several targets holds classes or numbers. */
 const kindOf: KindOf = (name, texts) => {
   const values = valuesIn(texts);
   // Up to two distinct values are always classes.
@@ -30,7 +30,7 @@ const kindOf: KindOf = (name, texts) => {
   return shapeOfLabels(values, name);
 };
 
-/** Options for several readings of the same files, which tell each note once, and the end of the loading once. */
+/** Wraps the options for repeated reads of the same files, so that each note and the final progress are sent once. */
 function toldOnce(options: Omit<SamplesOptions, 'labels'>) {
   const { onNote, onProgress } = options;
   const told = new Set<string>();
@@ -72,7 +72,7 @@ async function readEither(
     place.arena.release(mark);
     return loadSamples(paths, { ...options, labels, kindOf }, place);
   };
-  // File names in a folder are numbers to predict only if the options say so.
+  // In a folder data set, names count as numeric labels only if the options say so.
   const canRepeat = (folders = false) => canReadAgain(paths, { ...options, folders }, place.world);
   let refused: SystemError | undefined;
   let rows = 0;
@@ -94,13 +94,13 @@ async function readEither(
     if (!(await canRepeat(true))) return found;
     rows = values.reduce((sum, one) => sum + one.rows, 0);
   } catch (error) {
-    // The labels may be numbers, with more distinct values than there may be classes.
+    // The error may mean "too many classes", so try the labels as numbers.
     if (!isOfData(error) || !(await canRepeat())) throw error;
     refused = error;
   }
   try {
     const found = await load('number');
-    // Rows whose label is no number were left out: if they are few, the labels are numbers.
+    // Rows with a non-numeric label were skipped. If only a few were, the labels are numbers.
     if (rows - found.rows <= Math.max(2, rows * TEXT_SHARE)) return decided(found, shape.why);
   } catch (error) {
     if (!isOfData(error)) throw error;

@@ -8,14 +8,14 @@ import { readFiles, withModel, type AppliedModel } from './applied-model.ts';
 import type { ExplainJob, JobDone, JobHooks } from './job.ts';
 import { termsOf } from './reading.ts';
 
-/** Models of texts and of ratings have other commands. */
+/** The error for a model of texts or ratings: it points to `topics` or `recommend`. */
 function otherCommand(directory: string, name: string, input: Exclude<Dataset['kind'], 'samples'>) {
   const command = { corpus: 'topics', ratings: 'recommend' }[input];
   const rule = `${directory} holds ${name}, which has no columns to explain`;
   return new SystemError('ERR_CONFIG', `${rule}: use perpetuum ${command} ${directory}`);
 }
 
-/** Explains a model in the memory of a host. @throws ERR_CONFIG, and the errors of `explainModel` */
+/** Explains a model that is already loaded. @throws ERR_CONFIG, and the errors of `explainModel` */
 export async function explainTrained(
   { host, session, model, trained: saved }: Omit<AppliedModel, 'card' | 'sealed'>,
   { modelDirectory, data: paths, ask, input: given }: Omit<ExplainJob, 'command' | 'threads'>,
@@ -29,7 +29,7 @@ export async function explainTrained(
     host,
     hooks,
     input: isOne ? given : { ...given, label: 'last' },
-    // Rows to explain are named by their lines in the file.
+    // The user selects rows to explain by their line numbers in the file.
     tableAlone: ask.row === undefined && ask.rows === undefined,
     ...termsOf(model, trained.facts),
   };

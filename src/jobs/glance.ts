@@ -1,4 +1,4 @@
-// Shows a few rows of predictions in a terminal, the likeliest rows of the class of interest first.
+// A preview of predictions for the terminal: the few rows most likely to be in the class of interest.
 import { percent } from '../judging/words.ts';
 import { chanceName } from '../judging/wanted.ts';
 import { isTotalName } from '../data/probe/below.ts';
@@ -10,11 +10,11 @@ import { columnsOf, predictionLines, type RowNames } from './predictions.ts';
 export type Glance = {
   readonly columns: readonly string[];
   readonly rows: readonly (readonly string[])[];
-  /** The class by whose probability the rows are sorted. If absent, they are the first rows of the file. */
+  /** The class whose probability sorts the rows. If absent, the rows are the first ones of the file. */
   readonly by?: string;
 };
 
-/** The predictions of some rows for people. */
+/** Predictions formatted for display. */
 type Shown = {
   readonly rows: number;
   readonly columns: readonly string[];
@@ -57,13 +57,13 @@ function shownOf(found: Predictions, most: number, label: string): Shown {
 const textOf = (cell: string | number) =>
   typeof cell === 'number' ? String(Number(cell.toPrecision(6))) : cell;
 
-/** Takes the predictions of a model in pieces, and keeps `most` rows. */
+/** Receives predictions in batches, and keeps the top `most` rows. */
 export function openGlance(most: number, { facts }: Pick<TrainedModel, 'facts'>) {
   const label = (facts['schema'] as Schema | undefined)?.label?.name || 'prediction';
   let kept: { readonly chance: number; readonly cells: readonly string[] }[] = [];
   let head: Omit<Glance, 'rows'> = { columns: [] };
   return {
-    /** `first`: number of the first of these rows. */
+    /** `first`: index of the first row of this batch. */
     add(found: Predictions, names: RowNames | undefined, first: number): void {
       const { rows, columns, cells, by, chance = () => 0 } = shownOf(found, most, label);
       head = { columns: [...(names?.columns ?? ['row']), ...columns], ...(by && { by }) };
@@ -71,7 +71,7 @@ export function openGlance(most: number, { facts }: Pick<TrainedModel, 'facts'>)
         const own = chance(row);
         if (kept.length === most && own <= kept.at(-1).chance) continue;
         const named = names?.of(row) ?? [String(first + row + 1)];
-        // A total below the table has a prediction, too, but is no real row.
+        // Skips a totals line below the table: it gets a prediction, but is not a real row.
         if (named.some(isTotalName)) continue;
         kept.push({ chance: own, cells: [...named, ...cells(row).map(textOf)] });
         kept = kept.sort((a, b) => b.chance - a.chance).slice(0, most);

@@ -1,5 +1,5 @@
-// Evaluates a training on held-back rows: it is repeated on a part of the rows, and tested on the others. The saved
-// model is trained on all of them.
+// Held-out evaluation: the training is repeated on some of the rows and tested on the rest. The saved model is trained
+// on all rows.
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
 import { countOf, type Dataset, type Samples } from '../data/dataset.ts';
@@ -29,19 +29,19 @@ import { forgetCategories, type Grouping } from './row-groups.ts';
 import type { Unseen } from './unseen.ts';
 import { withColumns } from './saving.ts';
 
-/** Selects the held-back rows; without share and folds, by the number of rows. */
+/** How rows are held out. Without `share` and `folds`, the number of rows decides. */
 export type HeldBack = {
-  /** Share of the rows that is held back once. */
+  /** Fraction of the rows to hold out in a single split. */
   readonly share?: number;
-  /** Number of parts, each tested by a model of the others. */
+  /** Number of cross-validation folds. */
   readonly folds?: number;
-  /** True if the evaluation was requested: then it may take any time, and errors are reported. */
+  /** True if the user asked for the evaluation. It then has no time limit, and its errors are reported. */
   readonly asked: boolean;
 };
 
 type Tried = Omit<Unseen, 'from' | 'files' | 'learntFrom'> & { readonly folds: number };
 
-/** Predictions of a target for a part of the rows, in pieces, and the true values. */
+/** One target's predictions for one fold, in batches, and the true values. */
 type Part = {
   readonly predictions: readonly Predictions[];
   readonly truth: Int32Array | Float32Array;
@@ -50,20 +50,20 @@ type Part = {
 type Trial = {
   readonly model: Model<Samples>;
   readonly request: TrainRequest<Samples>;
-  /** The column of the groups, if the model learns from it. The model has not seen the categories that are held back. */
+  /** The group column, if it is also a feature. Its held-out categories are unknown to the model. */
   readonly grouping?: Grouping | undefined;
   readonly how: HeldBack;
   readonly wish: Wish | undefined;
 };
 
-/** Share that is held back by default. It is enough where rows are not few. */
+/** Default fraction of rows to hold out. It is enough unless the data set is small. */
 const usualShare = 0.2;
 
 function splitsOf(facts: RowFacts, { share, folds }: HeldBack, seed: number): readonly Split[] {
   if (folds !== undefined) return crossSplits(facts, { folds, seed });
   const groups = facts.groups && new Set(facts.groups).size;
   const parts = Math.min(5, groups ?? 5);
-  // With few rows, a fifth of them would not be enough: each row is tested.
+  // A fifth of a small data set is too little, so cross-validation tests every row.
   const isSmall = facts.rows < limits.crossedRows && facts.times === undefined && parts > 1;
   if (share === undefined && isSmall) return crossSplits(facts, { folds: parts, seed });
   return [holdBack(facts, { share: share ?? usualShare, seed })];
@@ -78,13 +78,13 @@ const quietly = (session: Session): Session => ({
   onEvent: (event, thread) => event.kind !== 'progress' && session.onEvent(event, thread),
 });
 
-/** The evaluation writes no page: the page shows the model of all rows. */
+/** Drops the `page` option: the page shows only the model trained on all rows. */
 const trialOptions = ({ options }: Pick<TrainRequest<Dataset>, 'options'>): ModelOptions => {
   const { page: _, ...others } = options;
   return others;
 };
 
-/** Baseline error for ratings: the error of a guess that is always the mean of the training ratings. */
+/** Baseline RMSE for ratings: always predicts the mean training rating. */
 function guessOf(arena: Arena, seen: Dataset, test: Dataset): Metrics {
   if (seen.kind !== 'ratings' || test.kind !== 'ratings' || seen.minimum === seen.maximum)
     return {};
@@ -95,7 +95,7 @@ function guessOf(arena: Arena, seen: Dataset, test: Dataset): Metrics {
   return { plainGuessRmse: Math.sqrt(squares / test.count) };
 }
 
-/** Rows, ratings or documents without regard to their labels. */
+/** Prepares rows, ratings or documents for splitting, without stratifying by label. */
 function partsToTake<Data extends Dataset>(arena: Arena, data: Data): Division<Data> {
   const all: Dataset = data;
   if (all.kind === 'samples' && all.spill !== undefined) {
@@ -110,7 +110,7 @@ type Learning<Data extends Dataset> = {
   readonly request: TrainRequest<Data>;
 };
 
-/** Trains on some rows, and hands the model and the others to `use`. The memory of both is free afterwards. */
+/** Trains on the `train` rows, and passes the model and the held-out rows to `use`. Frees both afterwards. */
 async function onPart<Data extends Dataset, T>(
   session: Session,
   { model, request }: Learning<Data>,
@@ -123,7 +123,7 @@ async function onPart<Data extends Dataset, T>(
     const options = trialOptions(request);
     const trial = { ...request, data: take(train), test: undefined, options };
     const { trained } = await model.train(session, trial);
-    // Its columns tell whether the numbers are dates.
+    // The model needs the column schema to tell whether the numbers are dates.
     return await use(withColumns(trained, request.data), take(held));
   } finally {
     arena.release(mark);
@@ -131,8 +131,8 @@ async function onPart<Data extends Dataset, T>(
 }
 
 /**
- * The model's own metrics on held-back rows, ratings or documents: means over the parts. Of a single part there is a
- * report, too.
+ * The model's own metrics on held-out rows, ratings or documents, averaged over the folds. A single split also yields a
+ * report.
  */
 export async function measureTraining<Data extends Dataset>(
   session: Session,
@@ -151,7 +151,7 @@ export async function measureTraining<Data extends Dataset>(
     await onPart(quietly(session), trial, { ...split, take }, async (trained, test) => {
       const { metrics, report } = await evaluateModel(session, model, trained, test);
       if (report !== undefined) reports.push(report);
-      // Training changes its data in place.
+      // Takes the rows again, because training changes its data in place.
       const seen = take(split.train);
       const ranked = await model.ranking?.(session, trained, { data: test, seen, top: 10 });
       scores.push({ ...metrics, ...guessOf(arena, seen, test), ...ranked });
@@ -163,8 +163,8 @@ export async function measureTraining<Data extends Dataset>(
 }
 
 /**
- * Predictions for each target. They are copied, as rows of a file are in the host's memory only piece by piece.
- * Undefined if they are neither classes nor numbers.
+ * Predictions for each target; undefined if they are neither classes nor numbers. They are copied, because spilled rows
+ * are in memory only one part at a time.
  */
 async function predictAll(
   session: Session,
@@ -186,13 +186,13 @@ async function predictAll(
   return targets;
 }
 
-/** @throws errors of the training, and ERR_CONFIG for impossible parts or thresholds */
+/** @throws errors of the training, and ERR_CONFIG for impossible splits or thresholds */
 export async function tryTraining(session: Session, trial: Trial): Promise<Tried | undefined> {
   const { model, request, grouping, how, wish } = trial;
   const { arena } = session.host;
   const quiet = quietly(session);
   const division = divisionOf(arena, request.data);
-  // Rows in a file are many, even if the file has few pieces.
+  // Spilled data has many rows, even if it has few pieces to split by, so a single split is enough.
   const isInFile = request.data.spill !== undefined;
   const wanted = isInFile ? { share: usualShare, ...how } : how;
   const splits = splitsOf(division.facts, wanted, request.seed);
@@ -227,7 +227,7 @@ export async function tryTraining(session: Session, trial: Trial): Promise<Tried
   return { metrics, targets: each, folds: splits.length };
 }
 
-/** Evaluates the predictions for all parts of the rows. @throws ERR_CONFIG for impossible thresholds */
+/** Evaluates the predictions of all folds. @throws ERR_CONFIG for impossible thresholds */
 function judgeParts(parts: readonly Part[], wish: Wish | undefined): Tried | undefined {
   const point = wish && pointFor(parts, wish);
   const reportOn = (some: readonly Part[]) => {
@@ -270,7 +270,7 @@ function joinTruth(parts: readonly (Int32Array | Float32Array)[]): Int32Array | 
   );
 }
 
-/** @throws ERR_CONFIG if the model does not decide by probabilities */
+/** @throws ERR_CONFIG if the model gives no class probabilities */
 function pointFor(parts: readonly Part[], wish: Wish): OperatingPoint {
   const predictions = joinPredictions(parts.flatMap((part) => part.predictions));
   const truth = joinTruth(parts.map((part) => part.truth));

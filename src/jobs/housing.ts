@@ -30,23 +30,23 @@ type Housing = Omit<HostOptions, 'loaders' | 'variant'> &
   Pick<JobHooks, 'makeHost'> & {
     /** The job gives the same bits on any machine. */
     readonly reproducible?: boolean;
-    /** Hosts of the job on this machine. */
+    /** Number of the job's hosts on this machine. */
     readonly hostsHere?: number | undefined;
   };
 
-/** A host with threads; small jobs need none, and do not load its code. */
+/** Creates a host with threads. Imported lazily, because small jobs do not need one. */
 async function openThreads(options: HostOptions): Promise<JobHost> {
   const { Host } = await import('../supervisor/host.ts');
   return new Host(options);
 }
 
-/** The host, if it has its own threads: only such a host can join others and record runs. */
+/** Returns the host if it has its own threads. Only such a host can join others and record runs. */
 export async function withThreads(host: JobHost): Promise<Host | undefined> {
   const { Host } = await import('../supervisor/host.ts');
   return host instanceof Host ? host : undefined;
 }
 
-/** The hosts that take part, once all have joined. */
+/** Resolves to the `World` of the job once all its hosts have joined. */
 export async function worldOf(host: JobHost, job: TrainJob, hooks: JobHooks): Promise<World> {
   const { cluster } = job;
   if (cluster === undefined) return host.world;
@@ -56,7 +56,7 @@ export async function worldOf(host: JobHost, job: TrainJob, hooks: JobHooks): Pr
   return joinHosts(threaded, { ...job, cluster }, hooks);
 }
 
-/** Opens a host for one job, and closes it in any case. */
+/** Opens a host for one job, and closes it even if the job fails. */
 export async function withHost<T>(
   { reproducible = false, makeHost, hostsHere, ...rest }: Housing,
   body: (host: JobHost) => Promise<T>,

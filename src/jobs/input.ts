@@ -1,4 +1,4 @@
-// Reads a job's input into a host's memory, with a pool of loader threads that lives as long as the reading.
+// Reads a job's input into a host's memory. The pool of loader threads exists only while the input is read.
 import { unreachable } from '../base/assert.ts';
 import type { Corpus, Dataset, Ratings, Samples, Labelling } from '../data/dataset.ts';
 import { codesOf } from '../data/table/codes.ts';
@@ -25,28 +25,28 @@ import type { SamplesFacts, SamplesOptions } from '../data/load/sample-options.t
 import type { CorpusFacts, CorpusOptions } from '../data/corpus/options.ts';
 import type { RatingsFacts, RatingsOptions } from '../data/load/rating-options.ts';
 
-/** Number of threads that read: one per core, as long as more help. `hosts`: number of hosts that divide the cores. */
+/** Number of loader threads: one per core, up to `limits.loadersMax`. `hosts`: number of hosts sharing the cores. */
 export function loaderThreads(hosts = 1): number {
   return Math.max(1, Math.min(limits.loadersMax, Math.floor(usableCores() / hosts)));
 }
 
-/** The host's workers if these are enough for files of this size, or separate threads. */
+/** Uses the host's workers as loaders if there are enough for files of this size; otherwise starts new threads. */
 async function openPool(host: JobHost, paths: readonly string[] | undefined): Promise<LoaderPool> {
   const { arena, module } = host;
   const room = loadersBeside(arena.layout, arena.mark());
   const most = Math.max(1, Math.min(host.loaders, room));
-  // More threads than the files have chunks would have nothing to do.
+  // At most one thread per chunk: more would be idle.
   const chunks = paths === undefined ? most : Math.ceil(bytesToRead(paths) / limits.chunkBytes);
   const threads = Math.max(1, Math.min(most, chunks));
   const helpers = host.threads >= threads ? host.errands() : undefined;
   if (helpers !== undefined && helpers.threads <= room) return helperPool(helpers, arena);
-  // A small job does not need piscina, nor the time to load it.
+  // Imported lazily, so that small jobs do not pay for loading piscina.
   const { createLoaderPool } = await import('../data/loader-pool.ts');
   const meters = host.meters?.loaders();
   return createLoaderPool({ arena, module, threads, meters });
 }
 
-/** Runs `body` with a loader pool over the host's memory, whose size depends on the files at `paths`. */
+/** Runs `body` with a loader pool over the host's memory. The size of the files at `paths` sets the pool size. */
 export async function withLoaders<T>(
   host: JobHost,
   body: (pool: LoaderPool) => Promise<T>,
@@ -60,7 +60,7 @@ export async function withLoaders<T>(
   }
 }
 
-/** A reading of files, with the options that follow from the model and its use. */
+/** Context for reading files, with the options that the model and the job determine. */
 export type Reading = Pick<
   SamplesOptions,
   | 'partitions'
@@ -81,9 +81,9 @@ export type Reading = Pick<
     readonly input: InputOptions;
     /** The hosts that read together; only this one by default. */
     readonly world?: World;
-    /** Directory for a file with documents to train on; documents to be scored stay in memory. */
+    /** Directory to spill training documents to. Documents to be scored stay in memory. */
     readonly spill?: { readonly directory: string };
-    /** Decides where the test set of some training data lies. */
+    /** Decides, given the training data, whether the test set is kept in memory or on disk. */
     readonly testHousing?: (train: Dataset) => Housing | undefined;
     /** Kind of the samples' labels; classes by default. */
     readonly labels?: Labelling | 'either' | undefined;
@@ -111,7 +111,7 @@ function tell({ hooks }: Reading, facts: string, warnings: readonly string[]): v
   for (const text of warnings) hooks.onEvent({ kind: 'warning', text });
 }
 
-/** `3,333 rows × 19 columns, as 330 numbers`: a category is a number each, and so is a word. */
+/** `3,333 rows × 19 columns, as 330 numbers`: each category and each word takes one number. */
 function sizeOf({ rows, columns, schema }: Samples): string {
   const inFile = schema === undefined ? columns : ownColumns(schema.features).length;
   const numbers = inFile === columns ? '' : `, as ${countText(columns)} numbers`;
@@ -151,7 +151,7 @@ export async function readSamples(
   return samples;
 }
 
-/** The predicted columns of a training set. */
+/** The target columns of a training set. */
 function labelsOf({ label, targets, classes }: Samples) {
   if (label !== undefined) return [{ ...label, classes }];
   return (targets ?? []).map((target) => ({ ...target, isGuessed: false }));
@@ -213,7 +213,7 @@ export async function readCorpus(
   return corpus;
 }
 
-/** A session whose models can show the beginnings of documents: the files are read again for it. */
+/** Extends the session so that models can show the start of documents. This reads the files again. */
 export function withExcerpts(
   session: Session,
   {
@@ -236,7 +236,7 @@ export function withExcerpts(
   return { ...session, excerpts };
 }
 
-/** A session whose models can read other files with the columns of the training data. */
+/** Extends the session so that models can read other files with the columns of the training data. */
 export function withRows(
   session: Session,
   { input, data }: { readonly input: InputOptions; readonly data: Dataset },

@@ -8,10 +8,10 @@ import { readSamples, watching, withLoaders, type Reading } from './input.ts';
 import type { InspectJob, JobDone, JobHooks } from './job.ts';
 import { tellingTexts } from './telling-columns.ts';
 
-/** Codes of errors in rows or options, which a training would report. */
+/** Error codes for bad rows or options. `inspect` ignores them here, because a training reports them. */
 const ofTraining = ['ERR_CONFIG', 'ERR_DATA', 'ERR_LIMIT'];
 
-/** Doubts that only the rows of a table show, read as for a training. None if a training would refuse the table. */
+/** Warnings that need all rows of a table, read as for training. Empty if a training would reject the table. */
 async function doubtsOfRows(
   reading: Reading,
   { path, rows, columns = [] }: Inspection,

@@ -1,5 +1,5 @@
-// Files that a job reads: their names, and those at web addresses. The job reads the latter like other files, under
-// names without secrets, which may stand in messages, logs and models.
+// The files that a job reads, local or at URLs. Remote files are read like local ones. They get names without
+// credentials, which are safe to show in messages, logs and models.
 import { resolve } from 'node:path';
 import { isProgramPath } from '../base/program-path.ts';
 import { isLanguage } from '../data/corpus/stop-words.ts';
@@ -7,17 +7,17 @@ import { absolutePath, isAddress, refuseAddress, shownAddress } from '../data/re
 import type { ModelOptions } from '../models/contract/options.ts';
 import type { InputOptions, Job, JobHooks, TrainJob } from './job.ts';
 
-/** `option`: name of the option that has the path; undefined for data and ratings. */
+/** `option`: the option that holds the path; undefined for data and ratings. */
 type Rename = (path: string, option?: string) => string;
 
-/** The file of rows that decide when to stop, if there is one. */
+/** The file of validation rows for early stopping, if there is one. */
 export const validationFiles = ({ validation }: ModelOptions): readonly string[] =>
   typeof validation === 'string' ? [validation] : [];
 
 /** Options of models that name a file of rows. */
 const fileOptions = ['validation', 'centers'];
 
-/** Options of a model with other names for their files. */
+/** Applies `rename` to the file paths in a model's options. */
 export function renamedOptions<O extends ModelOptions>(options: O, rename: Rename): O {
   const named = Object.entries(options).map(([name, value]) => {
     const isFile = fileOptions.includes(name) && typeof value === 'string';
@@ -38,7 +38,7 @@ function renamedInput(input: InputOptions, rename: Rename): InputOptions {
   return { ...input, corpus: { ...corpus, ...own } };
 }
 
-/** The job with other names for the files that it reads. */
+/** Applies `rename` to the path of every file that the job reads. */
 export function renamed<J extends Job>(job: J, rename: Rename): J {
   const list = (paths: readonly string[]) => paths.map((path) => rename(path));
   return {
@@ -73,12 +73,12 @@ export function optionPaths(job: Job): ReadonlyMap<string, string> {
   return paths;
 }
 
-/** The job as logs have it: no address has a secret in it. */
+/** The job as it is logged: without credentials in URLs. */
 export const shownJob = <J extends Job>(job: J): J => renamed(job, shownAddress);
 
 /**
- * The job in a form that can be saved, and repeated from any folder: with absolute paths, without secrets in addresses,
- * and without its host's place in a run.
+ * The job in a form that can be saved and rerun from any folder: paths are absolute, URLs have no credentials, and the
+ * host's place in the cluster is left out.
  */
 export function absoluteJob(given: TrainJob): TrainJob {
   const job = renamed(shownJob(given), absolutePath);
@@ -91,7 +91,7 @@ export function absoluteJob(given: TrainJob): TrainJob {
   };
 }
 
-/** A program that reads its files itself gets their addresses as they are. */
+/** True if the job's program reads its files itself. It then gets the URLs unchanged. */
 async function readsItself(job: Job): Promise<boolean> {
   if (job.command !== 'train' || !isProgramPath(job.model)) return false;
   const { userModel } = await import('./user-program.ts');
@@ -102,8 +102,8 @@ async function readsItself(job: Job): Promise<boolean> {
 type Reading = Pick<JobHooks, 'signal' | 'remote'>;
 
 /**
- * Runs `body` with the files at addresses among `paths`. `rename`: their names from then on. @throws ERR_DATA,
- * ERR_CONFIG if one cannot be read
+ * Opens the URLs among `paths`, and runs `body`. `rename` maps each URL to the name to use for its file.
+ * @throws ERR_DATA, ERR_CONFIG if a file cannot be read
  */
 export async function withRemote<H extends Reading, T>(
   paths: readonly string[],
@@ -122,7 +122,7 @@ export async function withRemote<H extends Reading, T>(
   }
 }
 
-/** Runs a job with the files at its addresses. @throws ERR_DATA, ERR_CONFIG if one cannot be read */
+/** Opens the job's remote files, and runs the job. @throws ERR_DATA, ERR_CONFIG if a file cannot be read */
 export async function withAddresses<J extends Job, T>(
   job: J,
   hooks: JobHooks,

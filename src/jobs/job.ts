@@ -1,5 +1,5 @@
-// Jobs of the command line for a host process, with their events and results, as plain data: the guardian sends one
-// Job over the process channel and receives JobEvents, then one JobDone or one fault.
+// Jobs, their events and their results, as plain data. The guardian sends one Job to a host process over IPC. It
+// receives JobEvents, then one JobDone or one fault.
 import type { Cluster, Factor, TopicsAsk, TopicsListing } from '../models/contract/listings.ts';
 import type { Explanation, ExplainRequest } from '../models/explain/explanation.ts';
 import type { EarlyEnd } from '../base/signals.ts';
@@ -62,7 +62,7 @@ export type TrainJob = {
   readonly threads: number;
   /** See `Session`. */
   readonly byWork?: boolean | undefined;
-  /** Nobody has asked for a staleness: models of the library take a looser one on several hosts. */
+  /** True if the user set no staleness. Built-in models then use a looser bound on several hosts. */
   readonly byHosts?: boolean | undefined;
   readonly consistency: Consistency;
   readonly staleness: number;
@@ -71,7 +71,7 @@ export type TrainJob = {
   readonly tolerance: number | undefined;
   readonly seed: number;
   readonly audit: boolean;
-  /** Names of the options that the user has set: a message reports those without an effect. */
+  /** Names of the options that the user set. A warning names any that have no effect. */
   readonly typed?: readonly string[] | undefined;
   /** Kernels are checked for accesses out of bounds. */
   readonly check?: boolean | undefined;
@@ -79,23 +79,23 @@ export type TrainJob = {
   readonly input: InputOptions;
   /** Options of the model, checked against its OptionSpecs. */
   readonly options: ModelOptions;
-  /** This host's place in a run of several; a run of one host has none. */
+  /** This host's place in a multi-host run; absent for a single host. */
   readonly cluster?: ClusterPlace | undefined;
-  /** Settings for sending deltas between hosts; whole and at once when absent. */
+  /** How deltas are sent between hosts. Default: at full precision, without delay. */
   readonly sending?: Sending | undefined;
-  /** Directory and interval for saving the state of the training; `fresh`: an existing state is not resumed. */
+  /** Directory and interval for checkpoints. `fresh`: do not resume from an existing checkpoint. */
   readonly checkpoint?: {
     readonly directory: string;
     readonly everyMs: number;
     readonly fresh: boolean;
   };
-  /** Directory for the files of documents and rows that are not kept in memory. */
+  /** Directory for documents and rows that are spilled to disk. */
   readonly spill?: string | undefined;
-  /** Bytes that data and training take at most: rows that do not fit are read from disk. */
+  /** Memory limit for data and training, in bytes. Rows that do not fit are read from disk. */
   readonly memory?: number | undefined;
   /** Directory of the saved model that training continues from. */
   readonly warmStart?: string | undefined;
-  /** Columns of a table are scaled to count alike: see alike.ts. */
+  /** Standardise the columns of a table if their units differ: see alike.ts. */
   readonly alike?: true | undefined;
   /** Columns with the group and the time of each row. */
   readonly apart?: { readonly group?: string; readonly time?: string };
@@ -116,10 +116,10 @@ type Scoring = {
   readonly modelDirectory: string;
   readonly data: readonly string[];
   readonly threads: number;
-  /** Bytes that data and model take at most; most of the machine's when absent. */
+  /** Memory limit for data and model, in bytes. Default: most of the machine's memory. */
   readonly memory?: number | undefined;
   readonly input: InputOptions;
-  /** Names of the options for reading data that the user has set. A warning names the options without effect. */
+  /** Names of the input options that the user set. A warning names any that have no effect. */
   readonly typed?: readonly string[] | undefined;
 };
 
@@ -130,11 +130,11 @@ export type PredictJob = Scoring & {
   readonly probabilities: boolean;
   /** Plain lines when absent. */
   readonly as?: 'csv' | 'jsonl' | undefined;
-  /** Number of rows that are returned for a person to read, in place of lines for all. */
+  /** If set, returns a preview of this many rows instead of writing a line for every row. */
   readonly glance?: number | undefined;
-  /** For csv: cells that a spreadsheet would compute stay as they are. */
+  /** For csv: do not escape cells that a spreadsheet would evaluate as formulas. */
   readonly raw?: boolean | undefined;
-  /** The data are codes, and the rows that these stand for are written. */
+  /** Inverse transform: the input holds codes, and the reconstructed rows are written. */
   readonly inverse?: boolean | undefined;
 };
 
@@ -142,11 +142,11 @@ export type EvaluateJob = Scoring & {
   readonly command: 'evaluate';
   /** HTML file to write, and the command line that it shows. */
   readonly page?: { readonly file: string; readonly command: string } | undefined;
-  /** Ratings that the model was trained on, and how many items are recommended: for ranking metrics. */
+  /** For ranking metrics: the files of training ratings, and the number of items to recommend. */
   readonly ranking?: { readonly seen: readonly string[]; readonly top: number } | undefined;
 };
 
-/** The same train job on simulated hosts, under one policy after the other. */
+/** Runs a train job on simulated hosts, once per policy. */
 export type SimulateJob = {
   readonly command: 'simulate';
   /** Its policy, threads and output directory are ignored. */
@@ -159,7 +159,7 @@ export type SimulateJob = {
   /** Seed of delays, losses and stragglers; the job has its own. */
   readonly seed: number;
   readonly policies: readonly Policy[];
-  /** The objective that counts as reached; undefined: a little above bsp's at its end. */
+  /** Target objective. Default: slightly above the final objective of bsp. */
   readonly objective: number | undefined;
 };
 
@@ -170,7 +170,7 @@ export type InspectJob = {
   readonly input: InputOptions;
 };
 
-/** Converts a saved model of trees to XGBoost's JSON, or the other way around. */
+/** Converts a saved model to another program's format, or back: see convert.ts. */
 export type ConvertJob = {
   readonly command: 'convert';
   readonly from: string;
@@ -186,7 +186,7 @@ export type ExplainJob = Omit<Scoring, 'memory'> & {
 
 export type TopicsJob = Omit<Scoring, 'memory'> & {
   readonly command: 'topics';
-  /** The documents that it was trained on, for their names and dates; none: they have numbers. */
+  /** The training documents, for their names and dates. If empty, documents are shown by number. */
   readonly data: readonly string[];
   readonly ask: TopicsAsk;
   readonly page: { readonly file: string; readonly title: string } | undefined;
@@ -196,15 +196,15 @@ export type TopicsJob = Omit<Scoring, 'memory'> & {
 export type RecommendJob = Scoring & {
   readonly command: 'recommend';
   readonly users: readonly string[];
-  /** Instead of users: items for which similar ones are wanted. */
+  /** Instead of users: items to find similar items for. */
   readonly items?: readonly string[] | undefined;
   /** Files with ratings of these users, which replace the users' training ratings. */
   readonly ratings?: readonly string[] | undefined;
-  /** Number of items for each. */
+  /** Number of recommendations per user or item. */
   readonly top: number;
   /** Items with fewer ratings are left out. */
   readonly leastRatings: number;
-  /** Ratings whose items are not recommended to the same user again; none when empty. */
+  /** Files of ratings. Items that a user has rated there are not recommended to that user. */
   readonly data: readonly string[];
   /** File to write; undefined is standard output. */
   readonly out: string | undefined;
@@ -227,26 +227,26 @@ export type Job =
   | RecommendJob;
 
 export type JobEvent =
-  /** Reading input: bytes of all files. */
+  /** Loading progress, in bytes over all files. */
   | { readonly kind: 'load'; readonly bytesDone: number; readonly bytesTotal: number }
   /** A description of the data: rows, columns, classes. */
   | { readonly kind: 'facts'; readonly text: string }
   | { readonly kind: 'warning'; readonly text: string }
-  /** A host was lost, and all begin again from the last checkpoint. */
+  /** A host was lost, and all hosts restart from the last checkpoint. */
   | {
       readonly kind: 'restart';
-      /** Number of the restart, from 1; 0: a spare host has taken the place of one that never began. */
+      /** Number of the restart, from 1. 0 means that a spare host replaced one that never started. */
       readonly restart: number;
       readonly restartsMax: number;
       /** Hosts that are left. */
       readonly hosts: number;
       readonly text: string;
     }
-  /** The run was asked to end, and its model is saved in `out`; the scores follow. */
+  /** The run was asked to stop early, and its model is saved in `out`. The scores follow. */
   | { readonly kind: 'saved'; readonly out: string }
-  /** Rank 0 has all that the result needs: it saves the model even if other hosts are lost. */
+  /** Rank 0 has the complete result. From here on it saves the model even if other hosts are lost. */
   | { readonly kind: 'finished' }
-  /** A step of training: names to numbers, e.g. pass, passes, objective, rmse, gap. */
+  /** Metrics of a training step, e.g. pass, passes, objective, rmse, gap. */
   | { readonly kind: 'progress'; readonly clock: number; readonly values: Metrics }
   /** A phase that a schedule has begun. */
   | ScheduleEvent
@@ -257,10 +257,10 @@ export type JobEvent =
       readonly kind: 'log';
       readonly thread: number;
       readonly line: string;
-      /** The thread is the scheduler's. */
+      /** Set if the output comes from the scheduler thread. */
       readonly scheduler?: true;
     }
-  /** Rank 0 of several hosts waits for the others here. */
+  /** The address where rank 0 waits for the other hosts. */
   | { readonly kind: 'listening'; readonly host: string; readonly port: number }
   /** Predictions for standard output. */
   | { readonly kind: 'output'; readonly text: string };
@@ -292,40 +292,40 @@ export type TrainDone = Omit<TrainOutcome, 'trained' | 'policy' | 'workers'> & {
   readonly eventLoopLagP99Ms: number;
   /** Directory of the saved model. */
   readonly out: string | null;
-  /** Number of times that all hosts began again after one was lost; absent: none. */
+  /** Number of restarts after a lost host; absent if there were none. */
   readonly restarts?: number;
   /** The source of a request that ended the training early. */
   readonly stoppedEarly?: EarlyEnd;
 };
 
-/** A policy on virtual time. */
+/** Result of one policy, in virtual time. */
 export type SimulatedPolicy = Policy &
   Pick<VirtualRun, 'seconds' | 'clocks' | 'waited' | 'traceHash'> & {
-    /** Virtual seconds until the global model had the objective; null when it never did. */
+    /** Virtual seconds until the global model reached the target objective; null if it never did. */
     readonly secondsToObjective: number | null;
-    /** The model's formula at the final parameters. */
+    /** The model's objective at the final parameters. */
     readonly objective: number;
-    /** Clocks that reads lagged behind, on average. */
+    /** Mean lag of reads, in clocks. */
     readonly meanStaleness: number;
-    /** Reads by the clocks that they lagged. */
+    /** Number of reads for each lag, in clocks. */
     readonly stalenessHistogram: readonly number[];
     /** Mean number of bytes that a host has sent. */
     readonly bytesSentPerHost: number;
     /**
-     * The objective of the global model during the training, from its beginning to its end, by the owners' rows.
-     * Empty if the program has none.
+     * The objective of the global model over the whole training, computed from the owners' rows. Empty if the program
+     * has no objective.
      */
     readonly objectives: readonly Judged[];
-    /** End of each pass, and its mean loss with the values that workers had read. */
+    /** End time of each pass, and its mean loss at the parameter values that the workers read. */
     readonly passes: readonly { readonly seconds: number; readonly loss: number }[];
     readonly modelHash: string;
   };
 
 export type SimulateDone = Pick<SimulateJob, 'hosts' | 'threads' | 'seed'> & {
   readonly model: string;
-  /** The objective that counts as reached; null when the program has none. */
+  /** The target objective; null if the program has no objective. */
   readonly target: number | null;
-  /** Virtual milliseconds of a push, and the median of real ones on this machine. */
+  /** Virtual time of a push, and the median time of real pushes on this machine. */
   readonly pushMs: number;
   readonly measuredPushMs: number;
   readonly policies: readonly SimulatedPolicy[];
@@ -339,7 +339,7 @@ export type ReplayDone = {
   readonly objective: number;
   /** Hash of the replayed and of the recorded model: they are equal. */
   readonly modelHash: string;
-  /** Number of runs that were replayed in their recorded order, and of runs that are deterministic and need no record. */
+  /** Number of runs replayed in their recorded order, and number of deterministic runs, which need no record. */
   readonly runs: { readonly replayed: number; readonly plain: number };
 };
 
@@ -352,7 +352,7 @@ export type JobDone =
       readonly command: 'predict';
       readonly rows: number;
       readonly out: string | null;
-      /** The rows that were asked for in place of lines. */
+      /** The preview, if the job asked for one. */
       readonly glance?: Glance;
     }
   | (Evaluation & {
@@ -379,20 +379,20 @@ export type Trained = {
 export type JobHooks = {
   onEvent(event: JobEvent): void;
   readonly signal: AbortSignal;
-  /** Resolves when standard output has room for more, or the job shall stop. */
+  /** Resolves when standard output can take more text, or when the job is stopped. */
   outputRoom?(): Promise<void>;
   /**
-   * Called with a function that asks for an early end, once one is possible: `ask` returns the reason why it is
-   * not, or undefined and the job gives a result of its present state.
+   * Called once the job can end early, with a function that requests it. `ask` returns the reason if it refuses.
+   * Otherwise it returns undefined, and the job finishes with its current state.
    */
   onEndable?(ask: (by: EarlyEnd) => string | undefined): void;
-  /** Called with a function that asks for a checkpoint after the present pass, if the job has a folder for them. */
+  /** If the job has a checkpoint folder, called with a function that requests a checkpoint after the current pass. */
   onKeepable?(ask: () => void): void;
   onTrained?(trained: Trained): Promise<void>;
-  /** Takes the states of its runs, and returns the one to resume. */
+  /** Saves the checkpoints of the job's runs, and returns the one to resume from. */
   readonly keeping?: Keeping | undefined;
-  /** The job's files that lie at addresses: see job-files.ts. */
+  /** The job's remote files: see job-files.ts. */
   readonly remote?: RemoteFiles | undefined;
-  /** Makes the host of the job; one with threads when absent. */
+  /** Creates the job's host. Default: a host with threads. */
   readonly makeHost?: ((options: HostOptions) => JobHost) | undefined;
 };

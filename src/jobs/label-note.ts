@@ -1,4 +1,4 @@
-// Describes the predicted column of a training, classes or numbers, and the options that change it, in one line.
+// A one-line note on the label column: whether it holds classes or numbers, and which options change that.
 import type { LabelChoice } from '../data/dataset.ts';
 
 const SHOWN = 4;
@@ -17,7 +17,7 @@ function classesText(classes: readonly string[]): string {
 const columnOf = ({ name, at }: LabelChoice) =>
   at < 0 ? 'the labels' : name === '' ? `column ${at}` : `"${name}"`;
 
-/** Warns of labels like names and customer numbers: no two rows have the same class. */
+/** Warns if every row has a different class, as with names or customer numbers. */
 export function uniqueLabelsWarning(
   path: string,
   label: LabelChoice,
@@ -36,7 +36,7 @@ export function labelNote(path: string, choice: LabelChoice, classes: readonly s
   const place = isGuessed && notLast !== true ? ', the last column,' : '';
   const numbers = unit === undefined ? 'as numbers' : `as numbers, in ${unit}`;
   const how = labels === 'class' ? classesText(classes) : numbers;
-  // The reason names values of times in seconds, so it does not fit another unit.
+  // The reason quotes times in seconds, so it is left out if the label has another unit.
   const reason = why === undefined || unit !== undefined ? '' : `, since ${why}`;
   const [task, others] =
     labels === 'class' ? ['regression', 'numbers'] : ['classification', 'classes'];

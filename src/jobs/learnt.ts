@@ -1,4 +1,4 @@
-// Describes the data of a training for people: the predicted column, and the others.
+// Summarises the training data for the user: the label column and the feature columns.
 import type { Dataset } from '../data/dataset.ts';
 import { ownColumns, type Schema, type TargetColumn } from '../data/table/schema.ts';
 import type { TrainedModel } from '../models/contract/model.ts';
@@ -27,7 +27,7 @@ const predictedOf = ({ name, at, categories: classes }: TargetColumn): Predicted
   return { name, at, ...(classes !== undefined && { classes }) };
 };
 
-/** Undefined for data that is no table. `trained`: a model that may have set columns aside. */
+/** Undefined if the data is not a table. The model's schema comes first, because it may have dropped columns. */
 export function learntFrom(
   data: Dataset,
   { facts }: Pick<TrainedModel, 'facts'>,

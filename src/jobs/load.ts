@@ -1,5 +1,5 @@
-// Loads a training on all hosts: joins them, finds the model and the saved states that the training goes on from, and
-// reads the data as the model needs it.
+// Prepares a training on all hosts: connects them, finds the model and any checkpoint to resume from, and reads the
+// data in the form that the model needs.
 import { SystemError } from '../base/errors.ts';
 import { isProgramPath } from '../base/program-path.ts';
 import { together } from '../base/together.ts';
@@ -47,14 +47,14 @@ async function checkSpill({ spill, options }: TrainJob, model: LooseModel): Prom
   if (why !== undefined) throw new SystemError('ERR_CONFIG', `--spill: ${why} in memory`);
 }
 
-/** Rank 0 reports for all hosts; the others report only the output of programs, and their progress. */
+/** Rank 0 reports for all hosts. Other ranks report only program output and progress. */
 function hooksOf(world: World, hooks: JobHooks): JobHooks {
   if (world.rank === 0) return hooks;
   const told = new Set(['log', 'load', 'progress']);
   return { ...hooks, onEvent: (event) => told.has(event.kind) && hooks.onEvent(event) };
 }
 
-/** The saved states that the job continues from, if it saves states. @throws ERR_CONFIG, ERR_LIMIT, ERR_CHECKPOINT */
+/** The checkpoints to resume from, if the job has a folder for them. @throws ERR_CONFIG, ERR_LIMIT, ERR_CHECKPOINT */
 async function statesOf(job: TrainJob, world: World, hooks: JobHooks): Promise<Begun | undefined> {
   const { checkpoint } = job;
   if (checkpoint === undefined) return undefined;
@@ -62,11 +62,11 @@ async function statesOf(job: TrainJob, world: World, hooks: JobHooks): Promise<B
   return findStates({ ...job, checkpoint }, { world, hooks });
 }
 
-/** The job of a continued training. Options that were not given keep the defaults with which the training began. */
+/** The job for a resumed training. Options that were not given keep the defaults of the original run. */
 function asBegun(typedJob: TrainJob, begun: Begun | undefined): TrainJob {
   const { typed } = typedJob;
   const job = { ...typedJob, ...(begun?.from !== undefined && { warmStart: begun.from }) };
-  // The library does not know which options were given: options that have a value count as given.
+  // Library calls have no `typed` list, so every option with a value counts as given.
   const isGiven = (name: string) => typed?.includes(name) ?? job.options[name] !== undefined;
   const kept = Object.entries(begun?.defaults ?? {}).filter(([name]) => !isGiven(name));
   if (kept.length === 0) return job;
@@ -74,7 +74,7 @@ function asBegun(typedJob: TrainJob, begun: Begun | undefined): TrainJob {
   return { ...job, options };
 }
 
-/** Creates all output folders, before the job works for hours. */
+/** Creates all output folders first, so that a bad path fails before hours of work. */
 async function reserveFolders(
   { out, outElse, record }: TrainJob,
   { rank }: World,
@@ -108,14 +108,14 @@ export function requestOf(
 export type Asked = {
   readonly job: TrainJob;
   readonly hooks: JobHooks;
-  /** The hosts of the job; as many as its host has joined when absent. */
+  /** The hosts of the job. Default: the hosts that this host has joined. */
   readonly given: World | undefined;
   readonly startMs: number;
-  /** Folders that the job leaves when it ends, with or without an error. */
+  /** Folders to release when the job ends, with or without an error. */
   readonly folders: Pick<ModelFolder, 'leave'>[];
 };
 
-/** The model to begin with, on every host. */
+/** Opens the warm-start model, if any, on every host. */
 async function firstModel(
   { warmStart, options }: TrainJob,
   model: LooseModel,
@@ -133,7 +133,7 @@ export function wishFor({ wish }: TrainJob, data: Dataset): Wish | undefined {
   return { ...wish, ...(label !== undefined && { label }) };
 }
 
-/** The hosts and the model of a training, and its job as these want it, before the data is read. */
+/** The steps before the data is read: joins the hosts, finds checkpoints and model, and adapts the job to them. */
 async function begin(host: JobHost, { job: typed, hooks, given, folders }: Asked) {
   host.wake();
   const joined = await worldOf(host, typed, hooks);
@@ -154,16 +154,16 @@ async function begin(host: JobHost, { job: typed, hooks, given, folders }: Asked
 
 type Opened = Awaited<ReturnType<typeof begin>>;
 
-/** Partitions by which several hosts should share out this data, if these differ from the ones that they have used. */
+/** The number of partitions that the model wants for this data on several hosts, if it differs from the current one. */
 function otherCut({ job, begun, world, model }: Opened, data: Dataset): number | undefined {
   if (world.size === 1 || job.partitions !== undefined) return undefined;
   const cut = model.cutBy?.(data as never, job.options, world.size);
-  // A training that goes on keeps the partitions of its state.
+  // A resumed training keeps the partitions of its checkpoint.
   const { partitions: kept = cut } = begun?.states[0]?.kept ?? {};
   return cut === kept && cut !== world.partitions ? cut : undefined;
 }
 
-/** Reads the data, and reads it again if the model wants other partitions: the returned hosts have their number. */
+/** Reads the data, and again if the model wants another number of partitions. The returned world has that number. */
 async function readCut(host: JobHost, opened: Opened, hooks: JobHooks) {
   const { job, begun, model } = opened;
   const mark = host.arena.mark();
@@ -181,7 +181,7 @@ async function readCut(host: JobHost, opened: Opened, hooks: JobHooks) {
   return { opened: { ...opened, world, begun: begun && { ...begun, world } }, read: again };
 }
 
-/** Warns of what the data shows. The job that is returned also says how its words count, and whether its columns are scaled. */
+/** Warns of problems in the data, and sets the job's word weighting and column scaling. */
 async function settle(
   host: JobHost,
   { job, begun, world, model, from }: Opened,
@@ -202,7 +202,7 @@ async function settle(
     { job, hooks, world, model, trialOf },
     read,
   )) ?? { job, read };
-  // A continued training keeps its scales, too.
+  // A resumed training keeps its original scaling.
   const isOpen = begun?.defaults['standardize'] === undefined;
   if (weighed.job.options['standardize'] !== false || !isOpen) return weighed;
   const { withAlikeColumns } = await import('./alike.ts');

@@ -1,4 +1,4 @@
-// The page of a model, as text: it predicts by itself, and has the model in it.
+// Builds a self-contained HTML page that embeds a model and predicts in the browser.
 import { text as script } from '../anywhere/page/client.ts?page';
 import { neededColumns } from '../anywhere/page/predictions.ts';
 import { text as style } from '../anywhere/page/style.css?page';
@@ -11,7 +11,7 @@ type Card = Pick<ModelCard, 'model' | 'facts'>;
 
 const schemaOf = ({ facts }: Card) => facts['schema'] as Schema | undefined;
 
-/** True for models of tables whose columns have names: the page finds them by these. */
+/** True for models of tables with named columns: the page matches columns by name. */
 export const canHavePage = (card: Card): boolean => schemaOf(card)?.named === true;
 
 /** True if the weights of a model contain rows of its training data. */
@@ -57,7 +57,7 @@ predicts each row. It works without a network: what you give it stays on this co
 
 /** @returns text of an HTML file */
 export function modelPage({ model, facts }: Card, weights: Uint8Array, title?: string): string {
-  // The rest of the card is left out: it names folders of this computer.
+  // The rest of the card is left out, because it contains local paths.
   const card = { model, facts };
   const schema = schemaOf(card)!;
   const label = schema.label?.name || (model === 'kmeans' ? 'cluster' : 'prediction');

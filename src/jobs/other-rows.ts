@@ -1,6 +1,6 @@
-// Tests a training on rows that differ from its training rows more than rows drawn at random: later rows, rows of new
-// patients, or rows that are no copies. It does so if the table suggests that new rows will be of that kind, and
-// neither --time nor --group was given. Its result counts only if it is clearly worse.
+// Tests a training on a harder split than a random one: later rows, rows of new groups (such as patients), or rows
+// without duplicates in the training part. It runs if the table suggests that future rows will be like that, and
+// neither --time nor --group was given. The result is reported only if it is clearly worse.
 import { SystemError } from '../base/errors.ts';
 import type { Samples } from '../data/dataset.ts';
 import { isIdName, isTimeName } from '../data/table/names.ts';
@@ -17,17 +17,17 @@ import { tryTraining } from './held-back.ts';
 /** Evaluation on rows that were not drawn at random. */
 export type OtherRows = { readonly report: Report } & (
   | {
-      /** The last rows, or rows of groups that were held back. */
+      /** Held out: the latest rows, or whole groups. */
       readonly by: 'time' | 'group';
       /** The column with times or groups. */
       readonly column: string;
     }
-  /** Rows without an equal row in the training part. `copies`: copies of earlier rows among all `rows`. */
+  /** Held out: rows without a duplicate in the training part. `copies` of all `rows` repeat an earlier row. */
   | { readonly by: 'copies'; readonly copies: number; readonly rows: number }
 );
 
 type Found = {
-  /** Rows with the times or groups by which they are divided. */
+  /** The rows, with the times or groups to split by. */
   readonly data: Samples;
   readonly grouping?: Grouping;
   told(report: Report): OtherRows;
@@ -36,7 +36,7 @@ type Found = {
 const featuresOf = (data: Samples): readonly FeatureColumn[] =>
   (data.schema?.features ?? []).filter(({ part }) => part === undefined);
 
-/** The column in whose order the rows stand; the finest, if there are several. */
+/** Finds a time column by which the rows are sorted; the one with the finest steps if there are several. */
 function findTime(arena: Arena, data: Samples): Found | undefined {
   let best: { readonly column: string; times: Float32Array; steps: number } | undefined;
   for (const { kind, name: column, to } of featuresOf(data)) {
@@ -50,7 +50,7 @@ function findTime(arena: Arena, data: Samples): Found | undefined {
   return { data: { ...data, times }, told: (report) => ({ by: 'time', column, report }) };
 }
 
-/** The first column whose categories decide the label, or whose identified things do so in part. */
+/** Finds the first column whose categories determine the label. For an id column, a partial effect is enough. */
 function findGroup(arena: Arena, data: Samples): Found | undefined {
   const labels = truthOf(arena, data);
   for (const feature of featuresOf(data)) {
@@ -64,9 +64,9 @@ function findGroup(arena: Arena, data: Samples): Found | undefined {
   return undefined;
 }
 
-/** Least share of copies among the rows for copies to matter. */
+/** Duplicates matter from this fraction of the rows on. */
 const copiesMin = 0.05;
-/** If at least this share of equal rows has different labels, equal rows are a coincidence, as with few categories. */
+/** If more than this fraction of equal rows differ in label, rows are equal by chance, as with few categories. */
 const chanceMin = 0.01;
 const matter = ({ same, other }: Copies, rows: number) =>
   same >= copiesMin * rows && other <= chanceMin * same;
@@ -81,7 +81,7 @@ function findCopies(arena: Arena, data: Samples): Found | undefined {
   return { data: { ...data, groups }, told };
 }
 
-/** Number of test rows that the model has learnt from; undefined if they are few, or equal by chance. */
+/** Number of test rows that are also in the training set; undefined if they are few, or equal by chance. */
 export function learntRows(arena: Arena, learnt: Samples, tested: Samples): number | undefined {
   if (learnt.labels === 'none' || learnt.storage !== tested.storage) return undefined;
   const { copies, byChance } = copiesIn(arena, tested, learnt);
@@ -107,14 +107,14 @@ async function tryFound(
     const report = (await tryTraining(session, trial))?.report;
     return report && isWorse(report, drawn) ? told(report) : undefined;
   } catch (error) {
-    // The training may fail, for example if all rows of a class are later ones: then there is no result.
+    // The training may fail, for example if a class occurs only in the later rows. Then there is no result.
     session.signal.throwIfAborted();
     if (error instanceof SystemError) return undefined;
     throw error;
   }
 }
 
-/** The evaluation on other rows, if the model is clearly worse on them than `drawn` says. */
+/** The evaluation on a harder split, if it is clearly worse than the random split `drawn`. */
 export async function tryOtherRows(session: Session, trial: Trial): Promise<OtherRows | undefined> {
   const { data } = trial.request;
   if (data.labels === 'none' || data.times || data.groups) return undefined;

@@ -3,7 +3,7 @@ import { SystemError } from '../base/errors.ts';
 import { openWhole, type WholeFile } from '../data/written/file.ts';
 import type { JobHooks } from './job.ts';
 
-/** Size of the pieces to which lines are joined: each is one message or write. */
+/** Lines are joined into pieces of about this size. Each piece is one message or write. */
 const pieceChars = 1 << 16;
 
 function* inPieces(lines: Iterable<string>): Generator<string> {
@@ -35,7 +35,7 @@ export async function withOutput<T>(
   hooks: JobHooks,
   body: (give: (lines: Iterable<string>) => Promise<void>) => Promise<T>,
 ): Promise<T> {
-  // Opened before anything is read, so that an error is known at once.
+  // Opened before any input is read, so that a bad path fails at once.
   const sink = out === undefined ? toOutput(hooks) : await openWhole(out, `--out ${out}`);
   try {
     const result = await body(async (lines) => {

@@ -1,5 +1,5 @@
-// A user's program as a model like those of the library: it is trained, evaluated and saved in the same ways.
-// Programs in the short form report their quality by sums, all others by their last report.
+// Wraps a user's program as a model, so that it is trained, evaluated and saved like the built-in ones.
+// The metrics of a short-form program come from its sums; for other programs, from the last progress report.
 import { basename } from 'node:path';
 import type { Dataset, Samples } from '../data/dataset.ts';
 import { partitionsFor } from '../base/world.ts';
@@ -27,7 +27,7 @@ export type Opened = Own & {
   readonly remarks: readonly string[];
 };
 
-/** The program with the tables of a trained model as a start, if there is one. */
+/** Initialises the program's tables from a trained model, if there is one. */
 function goingOn(
   { host }: Session,
   program: AnyProgram,
@@ -39,7 +39,7 @@ function goingOn(
   return beginningWith(program, Object.fromEntries(first));
 }
 
-/** Options with their defaults, if the program declares any; else as they were given. */
+/** Fills in defaults if the program declares options; otherwise returns `given` unchanged. */
 function optionsOf({ program }: Own, given: ModelOptions): ModelOptions {
   const { options } = declaredBy(program);
   return options === undefined ? given : readOptions(options, given);
@@ -101,7 +101,7 @@ async function runOwn(
   return { objective, metrics, converged: null, passes: passes ?? 0, run };
 }
 
-/** The reason why a program's model is not tried on --test; undefined if it is. */
+/** The reason why --test cannot be scored; undefined if it can. */
 function whyUnscored({ program }: Own, isShared: boolean): string | undefined {
   if (program.scorer === undefined) return '--test is not scored: the program has no predict';
   return isShared
@@ -129,7 +129,7 @@ async function train(
     facts: { ...factsOf(data), options, program: origin.path, programHash: origin.hash },
     tensors: [...tables, ...(data.kind === 'ratings' ? idTensors(data) : [])],
   };
-  // A table may get its cacheRows by rows that the program has read meanwhile.
+  // Checks again: a table's cacheRows may depend on rows that the program read during the run.
   const unscored = whyUnscored(own, isSpread(trained));
   if (test !== undefined && unscored !== undefined && unscored !== known) session.warn(unscored);
   const isTested = test !== undefined && unscored === undefined;
@@ -160,14 +160,14 @@ function whyNoPredictions({ program, origin }: Own, facts: TrainedModel['facts']
   return `it was saved without the columns that it was trained on\ntrain ${origin.path} again`;
 }
 
-/** True if a table of the program may be larger than a host. */
+/** True if a table of the program has `cacheRows`, and so may be too large for one host. */
 function hasCachedTable(own: Own, data: Dataset, given: ModelOptions): boolean {
   const alone = { workers: 1, hosts: [{ first: 0, last: 1 }], partitions: 1, seed: 1 };
   try {
     const tables = own.program.tables({ ...alone, data, options: optionsOf(own, given) });
     return tables.some(({ cacheRows }) => cacheRows !== undefined);
   } catch {
-    // Its tables may depend on rows that it has yet to read.
+    // The tables may depend on rows that the program has not read yet.
     return false;
   }
 }

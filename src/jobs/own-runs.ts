@@ -1,4 +1,4 @@
-// Runs of a user's program besides its training: they read its files, predict rows, and compute the loss of given tables.
+// Runs a user's program for tasks other than training: reading its files, predicting, and computing the loss.
 import { SystemError } from '../base/errors.ts';
 import { together } from '../base/together.ts';
 import { partitionsFor, partitionsOf } from '../base/world.ts';
@@ -36,7 +36,7 @@ type Run = {
   readonly options: unknown;
 };
 
-/** Runs a program on this host alone, in step. */
+/** Runs a program on this host only, in lockstep. */
 const runHere = (
   { host, signal }: Session,
   { program, source, userKernels, data, options }: Run,
@@ -59,12 +59,12 @@ const runHere = (
     { signal, ...hooks },
   );
 
-/** Passes on what the program prints. */
+/** Hooks that forward the program's output. */
 const spoken = (session: Session) => ({ onEvent: session.onEvent.bind(session) });
 
 /**
- * The data with the rows of its files, for a program that reads them itself: all rows are counted, and the rows of this
- * host's partitions lie here.
+ * Runs the reader of a program that reads its own files. The result counts all rows, but holds only the rows of this
+ * host's partitions.
  */
 export function readRows(
   session: Session,
@@ -109,7 +109,7 @@ function predictHere(
   return runHere(session, { ...scoring, data: localData(data), options }, spoken(session));
 }
 
-/** True if classes are predicted: if the data has some; else numbers are. */
+/** True if the model predicts classes, false if numbers. */
 const hasClasses = (data: Dataset) => data.kind !== 'ratings' && data.classes.length > 0;
 
 export async function evaluate(session: Session, own: Own, applied: Applied): Promise<Metrics> {
@@ -120,7 +120,7 @@ export async function evaluate(session: Session, own: Own, applied: Applied): Pr
     const done = await predictHere(session, own, applied);
     return talk.exchange(totalsOf(session, done, Object.keys(scoreSum).length));
   });
-  // Ratings lie on every host: each has predicted all of them.
+  // Every host has all ratings and has predicted them all, so one host's sums are enough.
   const shares = data.kind === 'ratings' ? all.slice(0, 1) : all;
   const total = (of: keyof typeof scoreSum) =>
     shares.reduce((sum, share) => sum + (share[scoreSum[of]] ?? 0), 0);
@@ -145,7 +145,7 @@ export async function predict(session: Session, own: Own, applied: Applied): Pro
 
 type Ended = Pick<TrainOutcome, 'objective' | 'converged' | 'passes' | 'metrics' | 'stalled'>;
 
-/** Rows of the run's tables in the host's memory. */
+/** Returns a function that reads a row of the run's tables from the host's memory. */
 function readerOf({ host: { arena } }: Session, { plan }: RunResult): ReadRow {
   return (name, row) => {
     const table = plan.tables.find((each) => each.name === name);
@@ -155,10 +155,10 @@ function readerOf({ host: { arena } }: Session, { plan }: RunResult): ReadRow {
   };
 }
 
-/** Growth of the loss from one pass to the next that is neither rounding nor the noise of batches. */
+/** If the loss grows by more than this factor in a pass, the cause is not rounding or batch noise. */
 const growth = 1.01;
 
-/** Sums of the last pass, and whether the program considers further ones useless. */
+/** The sums of the last pass, and whether the program's `stop` rule says it has converged. */
 export function endOf(session: Session, { model }: OwnProgram, done: RunResult): Ended {
   const read = readerOf(session, done);
   const { partitions } = done.plan;
@@ -172,14 +172,14 @@ export function endOf(session: Session, { model }: OwnProgram, done: RunResult):
   const end = { passes, objective, metrics: now };
   if (model.stop === undefined || before === undefined) return { ...end, converged: null };
   const isEnough = model.stop(now, before);
-  // `before - now < little` also holds if the loss grows.
+  // A `stop` rule like `before - now < little` also holds if the loss grows.
   const grew = (now['loss'] ?? 0) > growth * (before['loss'] ?? Infinity);
   if (!isEnough || !grew) return { ...end, converged: isEnough };
   session.warn('the loss grew in the last pass: take smaller steps, or scale the data');
   return { ...end, converged: false, stalled: 'divergence' };
 }
 
-/** The mean loss of all rows for given tables: of a pass whose changes are dropped. */
+/** The mean loss over all rows for the given tables. Computed by one pass whose changes are discarded. */
 export async function lossAt(
   session: Session,
   { program, origin }: { readonly program: OwnProgram; readonly origin: Origin },
@@ -203,7 +203,7 @@ export async function lossAt(
     });
     return talk.exchange(sumsOf(readerOf(session, done), done.plan.partitions, 1) ?? {});
   });
-  // Ratings lie on every host: each has visited all of them.
+  // Every host has all ratings and has visited them all, so one host's sums are enough.
   const shares = data.kind === 'ratings' ? all.slice(0, 1) : all;
   const sums = Object.keys(shares[0] ?? {}).map((name) => {
     return [name, shares.reduce((sum, share) => sum + (share[name] ?? 0), 0)] as const;

@@ -1,4 +1,4 @@
-// Trains on a folder with parts: uses the one for training, and tests on the one for testing.
+// Handles a data folder that is already split: trains on its training part, and tests on its validation or test part.
 import { join } from 'node:path';
 import type { Talk } from '../base/together.ts';
 import type { World } from '../base/world.ts';
@@ -33,7 +33,7 @@ function choose({ test, heldBack }: TrainJob, found: Parts): Chosen {
   };
 }
 
-/** The parts that this host sees. @throws ERR_DATA */
+/** Chooses among the parts of the data folder, as this host sees it. @throws ERR_DATA */
 async function chosenIn(job: TrainJob): Promise<Chosen | undefined> {
   const [path, ...more] = job.data;
   if (path === undefined || more.length > 0 || !(await isFolder(path))) return undefined;
@@ -48,7 +48,7 @@ type Run = {
   readonly hooks: JobHooks;
 };
 
-/** The job with the parts of its folder, if it has some and the model needs labels. Rank 0 decides. */
+/** Points the job at its folder's training and test parts, if any, when the model needs labels. Rank 0 decides. */
 export async function withParts(
   job: TrainJob,
   { model, world, talk, hooks }: Run,

@@ -22,7 +22,7 @@ import { predictsByRows } from './saved-model.ts';
 import { lastUse } from './spill.ts';
 import type { SamplesFacts } from '../data/load/sample-options.ts';
 
-/** The model and the rows of a job. The kind of the rows is the model's. */
+/** The model and the data of a job. `never` stands for the kind of data that the model reads. */
 type Scored = Omit<AppliedModel, 'model'> & {
   readonly model: Model<never>;
   readonly data: never;
@@ -54,7 +54,7 @@ async function withRows<T>(
   return lastUse(data, session.warn, () => use(scored));
 }
 
-/** @throws ERR_CONFIG if a saved model cannot predict: it would fail after the data was read */
+/** @throws ERR_CONFIG if a saved model cannot predict. Checked early, before the data is read. */
 export function checkPredicts(
   { noPredictions }: Pick<Model<never>, 'noPredictions'>,
   { facts }: TrainedModel,
@@ -74,11 +74,11 @@ function checkProbabilities(
   throw new SystemError('ERR_CONFIG', `${rule}; leave --probabilities out`);
 }
 
-/** True for models of counts, which need no number beside a user and an item. */
+/** True for implicit-feedback models, whose data needs only a user and an item, no rating. */
 const isImplicit = ({ facts }: TrainedModel) =>
   ((facts['fit'] as { readonly confidence?: number } | undefined)?.confidence ?? 0) > 0;
 
-/** Reads the ratings that the model was trained on. @throws ERR_CONFIG for a model of other data */
+/** Reads the ratings that the model was trained on. @throws ERR_CONFIG if it is not a model of ratings */
 async function seenRatings(
   job: EvaluateJob,
   { host, trained, model }: AppliedModel,
@@ -113,7 +113,7 @@ async function seenRatings(
   );
 }
 
-/** @throws ERR_DATA for rows without labels, which predictions cannot be compared with */
+/** @throws ERR_DATA if the rows have no labels to compare the predictions with */
 function requireLabels({ data: [path] }: EvaluateJob, data: Dataset): void {
   if (data.kind !== 'samples' || data.unlabelled !== true) return;
   if (data.targets !== undefined) {
@@ -131,7 +131,7 @@ function requireLabels({ data: [path] }: EvaluateJob, data: Dataset): void {
   throw new SystemError('ERR_DATA', `${path} has no ${column} to compare with: ${remedy}`);
 }
 
-/** Warns of files with labels that the model was trained on, by their names at that time. */
+/** Warns if the model is evaluated on files that it was trained on. Files are compared by path. */
 function warnOfLearnt({ data }: EvaluateJob, { card, session }: AppliedModel): void {
   const learnt = card.training['data'];
   const known = data.filter((path) => Array.isArray(learnt) && learnt.includes(path));
@@ -186,7 +186,7 @@ async function writePage(
     throw new SystemError('ERR_CONFIG', `${rule}\nleave --page out`);
   }
   const about = `${basename(modelDirectory)} (${model}) on ${data.map((path) => basename(path)).join(', ')}`;
-  // The page with its script is loaded only when it is needed.
+  // Imported lazily, because the module includes the page's script.
   const { judgedPage } = await import('../judging/page/html.ts');
   try {
     await makeFolder(dirname(resolve(file)));
@@ -196,7 +196,7 @@ async function writePage(
   }
 }
 
-/** Finds the names of rows that are asked for in order. */
+/** Returns a lookup from row index to row name. Rows must be requested in ascending order. */
 function openNames(parts: NonNullable<Samples['ids']>['parts']): (row: number) => string {
   let [at, first] = [0, 0];
   let names: readonly string[] | undefined;
@@ -206,13 +206,13 @@ function openNames(parts: NonNullable<Samples['ids']>['parts']): (row: number) =
       names = undefined;
     }
     const { rows = 0, lines = '' } = parts[at] ?? {};
-    // The name of a file may have any character.
+    // A single name is not split: it may be a file name, which can contain a line break.
     names ??= rows === 1 ? [lines] : lines.split('\n');
     return names[row - first] ?? '';
   };
 }
 
-/** Names of a data set's rows in their file, if these were read. */
+/** The names that the rows have in their file, if these were read. */
 function namesOf(data: Dataset, first: number): RowNames | undefined {
   if (data.kind === 'samples' && data.ids !== undefined) {
     const { column, parts, always } = data.ids;
@@ -237,7 +237,7 @@ async function codesOf({ model, trained }: Coded): Promise<Codes<Samples>> {
   throw new SystemError('ERR_CONFIG', `${rule}; got ${trained.model}`);
 }
 
-/** Columns of a file with codes, as `predict --as csv` names them. */
+/** The schema of a file of codes, with the column names that `predict --as csv` writes. */
 async function codeFacts(applied: Coded): Promise<SamplesFacts> {
   const { name = 'code', columns } = (await codesOf(applied)).of(applied.trained.facts);
   const features = Array.from({ length: columns }, (_, at) => {
@@ -248,7 +248,7 @@ async function codeFacts(applied: Coded): Promise<SamplesFacts> {
   return { storage: 'f32', columns, base: 0, classes: [], scale: 1, schema };
 }
 
-/** The rows that codes stand for, by the names of their columns. */
+/** Reconstructs rows from their codes, and names their columns. */
 async function restoreRows(
   session: Session,
   applied: Coded,
@@ -261,7 +261,7 @@ async function restoreRows(
   return { ...found, names };
 }
 
-/** Says where a spreadsheet would not open the file of predictions as its user expects. */
+/** Warns if a spreadsheet would not open the output file as the user expects. */
 function tellOfSpreadsheets({ out, as }: PredictJob, data: Dataset, { warn }: Session): void {
   if (out === undefined) return;
   if (/\.(xlsx?|ods)$/i.test(out)) {

@@ -2,7 +2,7 @@
 //
 //   lines   one a line: `spam`, `3.5`, `0.12 -3.4`, `0:0.93 4:0.07`; probabilities as a table with tabs
 //   csv     RFC 4180, lines end with LF:             id,label,ham,spam
-//           The last column has the chance of the class that one asks about: id,label,ja,nein,chance of ja
+//           The last column has the probability of the class of interest: id,label,ja,nein,chance of ja
 //   jsonl   an object a line:     {"id":"17","label":"spam","probabilities":{"ham":0.07, …}}
 //
 // csv and jsonl include the names of the rows in their file, the prediction, and its probabilities.
@@ -31,7 +31,7 @@ export type PredictionForm = {
 export type RowNames = {
   readonly columns: readonly string[];
   readonly of: (row: number) => readonly string[];
-  /** Plain lines include them, too: rows that are files have no useful numbers. */
+  /** Include the names in plain lines, too: if each row is a file, row numbers are useless. */
   readonly always?: true;
 };
 
@@ -41,7 +41,7 @@ type Table = {
   /** Name of the predicted column: label, topic or prediction; undefined if a row becomes several numbers. */
   readonly name: string | undefined;
   readonly value: (row: number) => string | number;
-  /** Columns behind the prediction, such as the ends of an interval around it. */
+  /** Extra columns after the prediction, such as the bounds of an interval. */
   readonly beside: readonly Beside[];
   /** Names of the columns with probabilities, or with the numbers of a code; empty if there are none. */
   readonly classes: readonly string[];
@@ -117,7 +117,7 @@ const topicNames = (topics: number) => Array.from({ length: topics }, (_, k) => 
 /** A prediction is one line of text, so line breaks in a label are escaped. */
 const oneLine = (label: string) => (/[\r\n]/.test(label) ? printable(label) : label);
 
-/** Plain lines, which need no table. */
+/** Formats plain lines directly, without building a `Table`. */
 function* plainLines(predictions: OnePrediction): Generator<string> {
   switch (predictions.kind) {
     case 'numbers': {
@@ -158,7 +158,7 @@ function* plainLines(predictions: OnePrediction): Generator<string> {
   }
 }
 
-/** Probabilities below a header, separated by tabs, which no cell contains. */
+/** Tab-separated probabilities below a header. No cell contains a tab. */
 function* tabbedLines(predictions: OnePrediction, follows: boolean): Generator<string> {
   const { rows, value, classes, probabilities } = tableOf(predictions);
   const labelled = predictions.kind === 'classes';
@@ -169,7 +169,7 @@ function* tabbedLines(predictions: OnePrediction, follows: boolean): Generator<s
   }
 }
 
-/** Names of the rows' columns, changed if another column has the same. */
+/** Names of the id columns, with `_id` appended if a name is already taken. */
 function freeNames(names: RowNames | undefined, taken: readonly string[]): readonly string[] {
   return (names?.columns ?? []).map((name) => (taken.includes(name) ? `${name}_id` : name));
 }
@@ -180,7 +180,7 @@ type Columns = {
   readonly cells: (row: number) => readonly (string | number)[];
 };
 
-/** A column for the prediction, those beside it, and one for each probability. */
+/** Columns for the prediction, the extra columns, and one for each probability. */
 function columnsOfOne({ rows, name, value, classes, probabilities, beside }: Table): Columns {
   const names = [...(name === undefined ? [] : [name]), ...beside.map((column) => column.name)];
   return {
@@ -218,7 +218,7 @@ export function columnsOf(predictions: Predictions, probabilities: boolean): Col
   };
 }
 
-/** Several targets below their names, separated by tabs. */
+/** Several targets as tab-separated lines below a header. */
 function* targetLines(
   predictions: TargetPredictions,
   { probabilities, follows }: PredictionForm,
@@ -229,7 +229,7 @@ function* targetLines(
   for (let row = 0; row < rows; row++) yield line(cells(row)).join('\t');
 }
 
-/** The table with the chance of the class of interest as its last column, where another class is last. */
+/** Appends the probability of the class of interest as the last column, unless it is last already. */
 function endingInChance(table: Columns, predictions: Predictions): Columns {
   if (predictions.kind !== 'classes' || predictions.probabilities === undefined) return table;
   const { classes, wanted = -1 } = predictions;
@@ -254,7 +254,7 @@ function* csvLines(
   const { rows, columns, cells } = endingInChance(table, predictions);
   const cell = (text: string | number) =>
     typeof text === 'number' ? String(text) : csvCell(text, raw);
-  // Most readers skip an empty line.
+  // A single empty cell is quoted, because most readers skip an empty line.
   const record = (cells: readonly string[]) => cells.join(',') || '""';
   const own = freeNames(names, columns);
   if (follows !== true) yield record([...own, ...columns].map(cell));
@@ -263,7 +263,7 @@ function* csvLines(
   }
 }
 
-/** An object with the predictions of several targets, their intervals and their probabilities. */
+/** One JSON object per row, with the predictions, intervals and probabilities of several targets. */
 function* jsonTargets(
   { targets }: TargetPredictions,
   names: RowNames | undefined,
@@ -320,7 +320,7 @@ function* jsonLines(predictions: OnePrediction, names: RowNames | undefined): Ge
   }
 }
 
-/** Lines after the names of their rows, separated by a tab. */
+/** Prefixes each line with the name of its row and a tab. */
 function* namedLines(lines: Iterable<string>, names: RowNames, headed: boolean): Generator<string> {
   let row = headed ? -1 : 0;
   for (const line of lines) {
@@ -330,7 +330,7 @@ function* namedLines(lines: Iterable<string>, names: RowNames, headed: boolean):
   }
 }
 
-/** Lines without line breaks. */
+/** The predictions as lines of text, without trailing line breaks. */
 export function predictionLines(
   predictions: Predictions,
   form: PredictionForm,

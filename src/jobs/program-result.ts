@@ -1,4 +1,4 @@
-// Reads the tables of a finished user's program, to save them as tensors and to warn if the run learned nothing.
+// Reads the tables of a user's program after its run: converts them to tensors, and warns if nothing was learnt.
 import { SystemError } from '../base/errors.ts';
 import type { Dataset, Labelling } from '../data/dataset.ts';
 import type { Arena } from '../memory/arena.ts';
@@ -10,17 +10,17 @@ import { sparseRow } from '../tables/sparse-rows.ts';
 
 type Table = RunResult['plan']['tables'][number];
 
-/** Tables that the program declared: names of the runtime's begin with #. */
+/** The tables that the program declared. Names of the runtime's own tables begin with #. */
 const ownTables = ({ plan }: RunResult) => plan.tables.filter(({ name }) => !name.startsWith('#'));
 
 const typeOf = ({ type }: Table) => (type === 'i32' ? { type: 'I32' as const } : {});
 
-/** Bytes and rows that are read in one step; between steps the thread answers others. */
+/** Bytes and rows to process in one step. The thread yields to the event loop between steps. */
 const [stepBytes, stepRows] = [2 ** 24, 2 ** 12];
 
 /**
- * A dense table as a tensor at the same place: the run is over, so its rows may be moved together. With cacheRows, a
- * host has only its own rows.
+ * Turns a dense table into a tensor in place: the run is over, so its rows can be packed without padding. With
+ * cacheRows, a host has only its own rows.
  */
 function* denseTensor({ host: { kernels } }: Session, table: Table): Generator<void, Tensor> {
   const { name, rows, columns, rowBytes, cache } = table;
@@ -101,13 +101,13 @@ export function* remarkOnRun(
   }
 }
 
-/** True if the labels are numbers that differ from the numbers of their classes. */
+/** True if the labels are numbers that differ from their class indices. */
 const areRenumbered = (classes: readonly string[]) =>
   classes.length > 2 &&
   classes.every((name) => name !== '' && Number.isFinite(Number(name))) &&
   classes.some((name, i) => Number(name) !== i);
 
-/** Warns if labels that are numbers were read as classes, which the program has not asked for. */
+/** Warns if numeric labels were read as classes although the program did not ask for that. */
 export function remarkOnLabels(
   { warn }: Session,
   data: Dataset,
@@ -124,7 +124,7 @@ export function remarkOnLabels(
   }
 }
 
-/** Runs a program; if its numbers diverge, the message names the given options. */
+/** Runs a program. If it diverges, the error names the numeric options as possible causes. */
 export async function tellCause<T>(options: ModelOptions, run: () => Promise<T>): Promise<T> {
   try {
     return await run();

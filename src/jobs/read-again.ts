@@ -5,7 +5,7 @@ import type { World } from '../base/world.ts';
 import type { SamplesOptions } from '../data/load/sample-options.ts';
 import { placeAt } from '../data/remote/address.ts';
 
-/** True if files can be read twice: a pipe cannot. */
+/** True if the file can be read twice. A pipe cannot. */
 export function isLasting(
   path: string,
   { given, remote }: Pick<SamplesOptions, 'given' | 'remote'>,
@@ -16,7 +16,7 @@ export function isLasting(
   return found?.isFile() === true || (folders && found?.isDirectory() === true);
 }
 
-/** True if all hosts can read the files again. Hosts that borrow a file of rank 0 do not see it, so rank 0 decides. */
+/** True if all hosts can read the files again. Rank 0 decides, because other hosts may get a file only through it. */
 export async function canReadAgain(
   paths: readonly string[],
   options: Parameters<typeof isLasting>[1] & { readonly folders: boolean },

@@ -27,7 +27,7 @@ export type Trainable = LooseModel &
 
 export type Read = Pick<TrainRequest<Dataset>, 'data' | 'test' | 'validation'>;
 
-/** Options for reading tables that follow from a model and its options, or facts. */
+/** The options for reading tables that a model needs. `given`: its training options, or its saved facts. */
 export function termsOf(
   model: Pick<LooseModel, 'labels' | 'labelsBy' | 'groupBy' | 'coded' | 'several'>,
   given: Readonly<Record<string, unknown>>,
@@ -59,14 +59,14 @@ function timesOf(arena: Arena, data: Dataset, name: string): Float32Array {
   throw new SystemError('ERR_CONFIG', `${rule}, got "${name}"\n${found}`);
 }
 
-/** The column with groups is not used for training. */
+/** Drops the group column from the input, so that the model does not learn from it. */
 function withoutGroup({ input, apart }: TrainJob): TrainJob['input'] {
   if (apart?.group === undefined) return input;
   const { table } = input;
   return { ...input, table: { ...table, drop: [...(table?.drop ?? []), apart.group] } };
 }
 
-/** Treatment of ratings: as events that may be counted, or as opinions. */
+/** How to read repeated ratings: events are summed, and for opinions the latest counts. */
 function pairsOf(model: LooseModel, options: TrainJob['options']): Partial<Reading> {
   if (model.takesPairs === undefined) return {};
   const takes = model.takesPairs(options);

@@ -1,4 +1,4 @@
-// The recommend job: finds the best items for users, or the items most like others, by a saved model of ratings.
+// The recommend job: uses a saved model of ratings to find the best items for users, or similar items.
 import { SystemError } from '../base/errors.ts';
 import { printable } from '../base/printable.ts';
 import type { IdTexts, RatingBlock } from '../data/dataset.ts';
@@ -24,7 +24,7 @@ type Loading = Pick<Reading, 'host' | 'pool' | 'hooks' | 'housing'> & {
 
 type Side = { readonly size: number; readonly base: number; readonly texts: IdTexts | undefined };
 
-/** Numbers of ids; −1 if the training data lacks an id. */
+/** Maps ids to indices; −1 for an id that is not in the training data. */
 async function findIds(
   { arena }: JobHost,
   pool: LoaderPool,
@@ -38,14 +38,14 @@ async function findIds(
   });
 }
 
-/** Reads the ratings of the job's users from files, also of unknown users, and passes them to `each` block by block. */
+/** Reads the ratings of the job's users, even if the model does not know them. Passes each block to `each`. */
 async function eachOwn(
   { hooks, job, facts, ...place }: Loading,
   { paths, values }: { readonly paths: readonly string[]; readonly values: 'ignored' | 'optional' },
   each: (block: RatingBlock) => void,
 ): Promise<void> {
   const { arena } = place.host;
-  // Notes about the number of other ratings are not interesting here.
+  // Passes on only loading progress: notes about other users' ratings do not matter here.
   const quiet: JobHooks = {
     ...hooks,
     onEvent: (event) => event.kind === 'load' && hooks.onEvent(event),
@@ -105,7 +105,7 @@ async function knownItems(place: Loading): Promise<readonly (readonly number[])[
   return known.map((items) => [...items]);
 }
 
-/** The best items of a user, or those like an item. */
+/** The best items for a user, or the items most similar to an item. */
 type List = {
   readonly of: { readonly user: string; readonly known: boolean } | { readonly like: string };
   readonly items: readonly { readonly item: string; readonly score: number }[];
@@ -146,7 +146,7 @@ function* jsonOf(
   yield line({ event: 'done', model, [counted]: lists.length });
 }
 
-/** Lists of items by their names instead of their numbers. */
+/** Replaces item indices by item names. */
 function named(
   host: JobHost,
   { itemBase, itemIds }: RatingsFacts,
@@ -158,7 +158,7 @@ function named(
   return lists.map((items) => items.map(({ item, score }) => ({ item: nameOf(item), score })));
 }
 
-/** The items most like each of `ids`. @throws ERR_CONFIG for one that is not in the training data */
+/** The items most similar to each of `ids`. @throws ERR_CONFIG for an id that is not in the training data */
 async function alikeTo(
   ids: readonly string[],
   { top, leastRatings }: RecommendJob,

@@ -60,7 +60,7 @@ function recordsInOrder(records: Records) {
   };
 }
 
-/** The hosts of the record, in this process. */
+/** Replays all recorded hosts in this process. */
 async function replayHosts(records: Records, hooks: JobHooks): Promise<TrainDone> {
   const [first] = records;
   if (first === undefined) throw new SystemError('ERR_INTERNAL', 'a record has hosts');
@@ -103,7 +103,7 @@ async function replayHosts(records: Records, hooks: JobHooks): Promise<TrainDone
   return done;
 }
 
-/** Repeats a run of one host with a scheduled program, whose result does not depend on the order of events. */
+/** Reruns a scheduled program on one host. Its result does not depend on the order of events. */
 async function runAgain({ job }: HostRecord<TrainJob>, hooks: JobHooks): Promise<TrainDone> {
   const text = 'a scheduled program has no order to replay: it is run again';
   hooks.onEvent({ kind: 'facts', text });
@@ -111,9 +111,8 @@ async function runAgain({ job }: HostRecord<TrainJob>, hooks: JobHooks): Promise
 }
 
 /**
- * Replays a recorded run. @throws ERR_DATA when the record or its data have changed; ERR_PROGRAM saying where the
- * replay
- *   diverged from the record.
+ * Replays a recorded run.
+ * @throws ERR_DATA if the record or its data have changed; ERR_PROGRAM saying where the replay diverged from the record
  */
 export async function replayJob(job: ReplayJob, hooks: JobHooks): Promise<ReplayDone> {
   const records = await loadRecords<TrainJob>(job.directory);

@@ -1,4 +1,4 @@
-// Groups of rows that have something in common: a category, or all of their cells.
+// Groups rows by category, or by equality of all their cells.
 import type { SampleBlock, Samples } from '../data/dataset.ts';
 import type { CategoryColumn, CodeColumn } from '../data/table/schema.ts';
 import type { Arena } from '../memory/arena.ts';
@@ -7,20 +7,20 @@ import { truthOf } from '../models/contract/evaluate.ts';
 /** A column whose categories group the rows. */
 export type Grouping = CategoryColumn | CodeColumn;
 
-/** Columns of the data, from `to` on. */
+/** A range of `width` columns that starts at column `to`. */
 type Columns = { readonly to: number; readonly width: number };
 
 const columnsOf = (column: Grouping): Columns => {
   return { to: column.to, width: column.kind === 'code' ? 1 : column.categories.length };
 };
 
-/** The memory of this host as numbers of the kind that the cells of `data` are. */
+/** The view of the arena that has the cell type of `data`. */
 export const cellsIn = ({ f32, u8 }: Arena, { storage }: Samples): Float32Array | Uint8Array =>
   storage === 'u8' ? u8 : f32;
 
 /**
- * Visits the cells of some columns, which are numbered from 0. `place`: that of the cell in `cellsIn`. Of sparse rows, only
- * stored cells are visited.
+ * Visits the cells of a range of columns, numbered from 0 within the range. `place`: the cell's index in `cellsIn`. In
+ * sparse rows, only stored cells are visited.
  */
 export function visitCells(
   { i32 }: Arena,
@@ -46,7 +46,7 @@ export function visitCells(
   }
 }
 
-/** The category of each row that lies here; rows without one each have a number of their own below 0. */
+/** The category of each row on this host. A row without a category gets a unique negative number. */
 export function categoriesOf(arena: Arena, data: Samples, column: Grouping): Int32Array {
   const found = Int32Array.from({ length: data.rows }, (_, row) => -1 - row);
   const cells = cellsIn(arena, data);
@@ -58,7 +58,7 @@ export function categoriesOf(arena: Arena, data: Samples, column: Grouping): Int
   return found;
 }
 
-/** Rows of bytes as floats, which can be missing. */
+/** Converts u8 rows to f32, which can hold NaN for missing cells. */
 function asFloats(arena: Arena, data: Samples): Samples {
   const { stride, scale } = data;
   const blocks = data.blocks.map((block) => {
@@ -70,7 +70,7 @@ function asFloats(arena: Arena, data: Samples): Samples {
   return { ...data, blocks, storage: 'f32', scale: 1 };
 }
 
-/** Sets the categories of all rows to unseen, as a saved model reads a category that it does not know. Changes `data`. */
+/** Marks the column's category as unknown in all rows, as a saved model would read a new one. Changes `data`. */
 export function forgetCategories(arena: Arena, data: Samples, column: Grouping): Samples {
   const isCode = column.kind === 'code';
   const rows = isCode && data.storage === 'u8' ? asFloats(arena, data) : data;
@@ -82,7 +82,7 @@ export function forgetCategories(arena: Arena, data: Samples, column: Grouping):
   return rows;
 }
 
-/** The cells of each row of a block, 4 bytes at a time; of sparse rows their columns and values. */
+/** Yields each row of a block as 32-bit words; for a sparse row, its indices and its values. */
 function* wordsOf({ i32 }: Arena, { storage, stride }: Samples, block: SampleBlock) {
   const words = storage === 'u8' ? stride / 4 : stride;
   for (let row = 0; row < block.rows; row++) {
@@ -96,11 +96,11 @@ function* wordsOf({ i32 }: Arena, { storage, stride }: Samples, block: SampleBlo
   }
 }
 
-/** A number of 53 bits for some words. */
+/** A 53-bit hash of 32-bit words. */
 function keyOf(parts: readonly Int32Array[]): number {
   let [a, b] = [0x811c9dc5, 0x2f0b4c47];
   for (const part of parts) {
-    // Wide rows are long, and an iterator takes several times as long.
+    // An indexed loop: rows can be long, and an iterator is several times slower.
     for (let i = 0; i < part.length; i++) {
       const word = part[i]!;
       a = Math.imul(a ^ word, 0x01000193);
@@ -111,7 +111,7 @@ function keyOf(parts: readonly Int32Array[]): number {
   return (a >>> 0) * 2 ** 21 + (b >>> 11);
 }
 
-/** A number for the cells of each row that lies here: the same for equal rows. */
+/** A hash of the cells of each row on this host. */
 function keysOf(arena: Arena, data: Samples): Float64Array {
   const keys = new Float64Array(data.rows);
   let row = 0;
@@ -121,7 +121,7 @@ function keysOf(arena: Arena, data: Samples): Float64Array {
   return keys;
 }
 
-/** Rows that are equal to known ones, with the same label and with another one. */
+/** Counts of duplicate rows with the same label, and with a different label. */
 export type Copies = { same: number; other: number };
 
 /** For each row, the first row with the same cells: often the row itself. Also counts the copies of earlier rows. */

@@ -1,5 +1,5 @@
-// Runs one job in this process, as the host process does for the guardian. The code of other jobs than train is
-// loaded when it is needed, which makes small jobs faster.
+// Runs one job in this process; the host process calls it for the guardian. The code of all jobs except train is
+// imported lazily, which makes small jobs faster.
 import { withAddresses } from './job-files.ts';
 import type { Job, JobDone, JobHooks } from './job.ts';
 import { trainJob } from './train.ts';
@@ -33,9 +33,6 @@ async function runHere(job: Job, hooks: JobHooks): Promise<JobDone> {
   }
 }
 
-/**
- * @throws ERR_DATA, ERR_CONFIG, ERR_NOT_FINITE, … as the job meets them; ERR_ABORTED when
- *   `hooks.signal` fired.
- */
+/** @throws the job's errors (ERR_DATA, ERR_CONFIG, ERR_NOT_FINITE, …); ERR_ABORTED when `hooks.signal` fires */
 export const runJob = (job: Job, hooks: JobHooks): Promise<JobDone> =>
   withAddresses(job, hooks, runHere);

@@ -1,4 +1,4 @@
-// Opens a saved model, and finds the library's code for its kind: the first step of every job with one.
+// Opens a saved model, and finds the code for its kind of model. Every job that uses a saved model starts here.
 import { stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { SystemError } from '../base/errors.ts';
@@ -46,7 +46,7 @@ async function modelOf(directory: string, trained: TrainedModel): Promise<AnyMod
   throw new SystemError('ERR_CHECKPOINT', rule);
 }
 
-/** Large tensors stay in files if a model needs few of their rows. Without a checksum in the card all rows are checked. */
+/** Leaves large tensors on disk if the model needs few of their rows. A card without a checksum forces a full read. */
 const readsBy =
   (which: 'predictsByRows' | 'recommendsByRows'): ReadsRows =>
   async ({ card: { model, facts }, sealed }) =>
@@ -54,7 +54,7 @@ const readsBy =
 export const predictsByRows = readsBy('predictsByRows');
 export const recommendsByRows = readsBy('recommendsByRows');
 
-/** @throws ERR_CHECKPOINT if it is no model of this version, or was changed since it was saved */
+/** @throws ERR_CHECKPOINT if this version does not know the model, or if it was changed after it was saved */
 export async function openModel(
   directory: string,
   arena: Arena,
@@ -74,14 +74,14 @@ export async function openModel(
 /** Bytes that rank 0 sends in one round. */
 const pieceBytes = 4 * 1024 * 1024;
 
-/** Copies a tensor of rank 0 to each other host. */
+/** Broadcasts a tensor from rank 0 to the other hosts. */
 async function receive(
   { gather }: Talk,
   { rank, arena }: { readonly rank: number; readonly arena: Arena },
   tensor: Tensor,
 ): Promise<Tensor> {
   const bytes = bytesOf(tensor);
-  // Kernels read texts 8 bytes at a time, so there must be some room behind them.
+  // Kernels read texts 8 bytes at a time, so they need padding at the end.
   const at = rank === 0 ? tensor.at : arena.allocate(bytes + 8);
   for (let done = 0; done < bytes; done += pieceBytes) {
     const [from, to] = [at + done, at + Math.min(bytes, done + pieceBytes)];
@@ -92,9 +92,9 @@ async function receive(
 }
 
 /**
- * The model in `directory`, in the memory of every host; `check` examines it before it is sent. A model that stays in
- * its files is opened by each host, so all hosts need the folder. @throws ERR_CHECKPOINT if it is no model, ERR_LIMIT if a
- * host has no room for it; errors of `check`
+ * Loads the model in `directory` on rank 0, calls `check` on it, and sends it to all hosts. If its tensors stay on
+ * disk, each host opens it instead, and so needs the folder.
+ * @throws ERR_CHECKPOINT if it is not a model; ERR_LIMIT if a host has too little memory for it; errors of `check`
  */
 export function openFirstModel(
   directory: string,

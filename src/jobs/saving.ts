@@ -1,9 +1,8 @@
-// Saves the model of a training. A run that is asked to end has its model on the disk before its scores are
-// computed, which may take longer than a scheduler waits. A model that cannot be written stays in memory, and is
-// tried again.
+// Saves the model of a training. If a run is asked to end, its model is saved before it is scored, because scoring may
+// take longer than a batch scheduler waits. If the write fails, the model stays in memory and the write is retried.
 //
-//   arrived   the model is there, its scores are not: saved as soon as somebody asks the run to end
-//   finish    the model with its scores, at the end
+//   arrived   the model is trained but not scored yet; it is saved at once if the run is asked to end
+//   finish    saves the model with its scores, at the end
 import type { Dataset } from '../data/dataset.ts';
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
@@ -22,11 +21,11 @@ declare const PERPETUUM_VERSION: string;
 type Scored = TrainOutcome &
   Pick<TrainDone, 'stoppedEarly'> & { readonly unseen: Unseen | undefined };
 
-/** `out`: the folder that has the model, null where none was named. */
+/** `out`: the folder where the model was saved; null if none was given. */
 type Saved = { readonly modelHash: string; readonly out: string | null };
 
 export type Saving = {
-  /** @returns why the run cannot end with its model; nothing when it will */
+  /** @returns the reason if the run cannot end with a model; otherwise undefined */
   endEarly(by: EarlyEnd): string | undefined;
   arrived(trained: TrainedModel): Promise<void>;
   finish(scored: Scored): Promise<Saved>;
@@ -68,7 +67,7 @@ function pause(ms: number, signal: AbortSignal): Promise<void> {
 
 type Place = { readonly host: JobHost; readonly world: World };
 
-/** Functions that write the model of a job with facts about its training, and return its hash. */
+/** Functions that save the job's model with facts about its training, and return its hash. */
 function openWriting(
   job: TrainJob,
   { host: { arena }, world }: Place,
@@ -82,7 +81,7 @@ function openWriting(
       training: { ...training },
       world,
     });
-  /** Writes into `path`, or into the job's other place where that fails. */
+  /** Writes to `path`, or to the fallback `outElse` if that fails. */
   const writeSomewhere = async (path: string, scored: Scored): Promise<Saved> => {
     const training = trainingFacts(job, scored);
     try {
@@ -135,7 +134,7 @@ export function openSaving(job: TrainJob, place: Place, hooks: JobHooks): Saving
     async arrived(trained) {
       by ??= host.endedBy;
       host.arrived?.();
-      // All hosts save such a model together, so none may do it when it is asked to.
+      // All hosts must save a spread model together, so no host may save it early on its own.
       if (isSpread(trained) && world.size > 1) return;
       unscored = trained;
       if (by !== undefined) await (first ??= saveUnscored());
@@ -152,7 +151,7 @@ export function openSaving(job: TrainJob, place: Place, hooks: JobHooks): Saving
           trouble = undefined;
           return saved;
         } catch (thrown) {
-          // A caller of the library gets the error, and decides.
+          // Library callers get the error instead of retries.
           if (hooks.onEndable === undefined || !(thrown instanceof SystemError)) throw thrown;
           const [why = ''] = thrown.message.split('\n');
           const isNews = trouble !== why;
@@ -174,12 +173,12 @@ function keptText(why: string): string {
 /** The model with the schema of its table. */
 export function withColumns(trained: TrainedModel, data: Dataset): TrainedModel {
   if (data.kind !== 'samples' || data.schema === undefined) return trained;
-  // A model may know more of its columns than their file says.
+  // The model's own schema comes first: it may say more about the columns than the file's.
   const { schema = data.schema } = trained.facts;
   return { ...trained, facts: { ...trained.facts, schema } };
 }
 
-/** Scores on other rows join the scores of the training, and an operating point is saved with the model. */
+/** Adds the scores on test files to the training's metrics, and the operating point to the model's facts. */
 export function withUnseen(outcome: TrainOutcome, unseen: Unseen | undefined): TrainOutcome {
   if (unseen === undefined) return outcome;
   const { operatingPoint, metrics, from } = unseen;

@@ -1,5 +1,5 @@
-// The simulate job: one training under several policies, each on the same simulated hosts. All of the job's code is
-// really run; only the time of pushes and of the network is virtual.
+// The simulate job: runs one training under several policies, each on the same simulated hosts. The job's real code
+// runs; only the time of pushes and of the network is virtual.
 import { createHash } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { SystemError } from '../base/errors.ts';
@@ -16,7 +16,7 @@ import type { JobHost } from '../supervisor/host.ts';
 import type { JobHooks, SimulatedPolicy, SimulateDone, SimulateJob, TrainDone } from './job.ts';
 import { trainJob } from './train.ts';
 
-/** The target for the objective, as a multiple of the one that bsp reaches at its end. */
+/** The default target objective, as a multiple of the final objective of bsp. */
 const targetShare = 1.001;
 
 /** Reports of one pass, which is complete when all partitions have reported. */
@@ -27,7 +27,7 @@ type Simulated = {
   readonly run: VirtualRun;
   readonly passes: Pass[];
   readonly objectives: readonly Judged[];
-  /** True if a program has a schedule: then it is the same under every policy. */
+  /** True if the programs have a schedule. The result is then the same under every policy. */
   readonly scheduled: boolean;
 };
 
@@ -57,7 +57,7 @@ function clusterOf({ hosts, threads, network, push, seed, train }: SimulateJob):
   };
 }
 
-/** Adds a report of a partition. */
+/** Adds a partition's report to the sums of its pass. */
 function addReport(passes: Pass[], values: Readonly<Record<string, number>>, nowMs: number): void {
   const { pass, loss, rows } = values;
   if (pass === undefined || loss === undefined || rows === undefined) return;
@@ -181,7 +181,7 @@ function rowOf(policy: Policy, { done, run, passes, objectives }: Simulated): Si
   };
 }
 
-/** Time at which a curve, known at some moments, first reached the target, by linear interpolation. */
+/** The time at which a sampled curve first reached the target, by linear interpolation. */
 function crossing(course: readonly Judged[], target: number): number | null {
   const at = course.findIndex(({ objective }) => objective <= target);
   const [before, now] = [course[at - 1], course[at]];
@@ -191,8 +191,8 @@ function crossing(course: readonly Judged[], target: number): number | null {
 }
 
 /**
- * Time at which the objective was reached: by the global model during the training. If a program reports losses but
- * no objective, it is the end of the first pass with a mean loss that low.
+ * Sets the time at which the global model reached the target. If a program reports losses but no objective, that is the
+ * end of the first pass whose mean loss is at or below the target.
  */
 function reached(row: SimulatedPolicy, target: number | null): SimulatedPolicy {
   if (target === null) return row;
@@ -225,14 +225,14 @@ function policiesOf({ policies, objective }: SimulateJob): readonly Policy[] {
 }
 
 /**
- * Trains on simulated hosts under one policy after the other: the same data in the same partitions and order, the
- * same stragglers at the same virtual times. @throws ERR_CONFIG for a model whose program does not run on all
- * hosts; errors of the job
+ * Trains on simulated hosts under each policy in turn, with the same data, partitions and order, and the same
+ * stragglers at the same virtual times.
+ * @throws ERR_CONFIG for a model whose program does not run on all hosts; errors of the job
  */
 export async function simulateJob(job: SimulateJob, hooks: JobHooks): Promise<SimulateDone> {
   const cluster = clusterOf(job);
   setMaxListeners(0, hooks.signal); // each host listens
-  // Fused multiply-add differs between machines: its traces could not be compared.
+  // No fused multiply-add: it differs between machines, so traces would not be comparable.
   const module = compileKernels('release');
   const memories = cluster.threads.map(() => createMemory(limits.memoryBytes));
   const simulation = { job, hooks, cluster, module, memories };

@@ -1,5 +1,5 @@
-// Files that are so small that a job on them has no threads: another process and its threads would take longer to start
-// than they save. It runs in the command's own process.
+// Size limits for small jobs, which run in the command's own process without threads. For them, starting a process and
+// its threads would take longer than it saves.
 import { limits } from '../base/limits.ts';
 
 /** Models that need few passes over the rows. */
@@ -17,7 +17,7 @@ const quickModels: ReadonlySet<string> = new Set([
 /** Models that may compute for minutes on a small file. */
 const slowModels: ReadonlySet<string> = new Set(['auto', 'cnn', 'dnn', 'lda', 'medlda']);
 
-/** Options by which a quick model takes many passes, or many updates. */
+/** Option values that make a quick model take many passes or updates. */
 const slowly: Readonly<Record<string, unknown>> = {
   kernel: 'rbf',
   solver: 'sgd',
@@ -27,7 +27,7 @@ const slowly: Readonly<Record<string, unknown>> = {
 /** Commands that read their data once. */
 const quickCommands: ReadonlySet<string> = new Set(['evaluate', 'inspect', 'predict', 'recommend']);
 
-/** The parts of a job that say how long it takes. */
+/** The parts of a job that determine how long it takes. */
 export type Work = {
   readonly command: string;
   readonly model?: string | undefined;

@@ -1,11 +1,11 @@
-// Documents and rows that a job reads into a file, which it closes after the training, or after a failure.
+// Removes the files that a job has spilled documents and rows to, after the training or after a failure.
 import { dirname } from 'node:path';
 import type { Dataset } from '../data/dataset.ts';
 import { closeSpill } from '../data/spill/file.ts';
 
 type Warn = (text: string) => void;
 
-/** If the folder cannot be removed, that is only a warning, so that the result, or the original error, is not lost. */
+/** A failed removal is only a warning, so that it does not hide the result or the original error. */
 async function removeSpill(data: Dataset | undefined, warn: Warn): Promise<void> {
   if (data?.spill === undefined) return;
   try {
@@ -16,7 +16,7 @@ async function removeSpill(data: Dataset | undefined, warn: Warn): Promise<void>
   }
 }
 
-/** Runs `body`; then removes the data's files, if there is data. */
+/** Runs `body`, then removes the data's spill files. */
 export async function lastUse<T>(
   data: Dataset | undefined,
   warn: Warn,
@@ -29,7 +29,7 @@ export async function lastUse<T>(
   }
 }
 
-/** Runs `body`; removes the data's files if it fails. */
+/** Runs `body`, and removes the data's spill files only if it fails. */
 export async function notLastUse<T>(data: Dataset, warn: Warn, body: () => Promise<T>): Promise<T> {
   try {
     return await body();

@@ -1,5 +1,5 @@
-// Columns that tell the answer, so that a score on rows of the same file is too good: new rows lack these columns.
-// Training and `inspect` warn of two kinds.
+// Detects label leakage: columns that give the answer away, but that new rows will not have. They make the score on
+// rows of the same file too good. Training and `inspect` warn of two kinds:
 //
 //   cancel_reason  filled in after the outcome: only rows of one class have it
 //   status         the label in other words: "left" where churned is "yes", "active" where it is "no"
@@ -14,18 +14,18 @@ import { truthOf } from '../models/contract/evaluate.ts';
 import { columnOf } from '../models/subset.ts';
 import { categoriesOf, cellsIn, visitCells } from './row-groups.ts';
 
-/** Least number of other classes' rows to expect among the filled ones: the absence of fewer may be a coincidence. */
+/** Minimum expected number of filled rows in the other classes. With fewer, their absence may be chance. */
 const othersMin = 10;
-/** Largest share of these expected rows that may be there in spite of the rule, as errors in the file. */
+/** Maximum fraction of those expected rows that may be present anyway, as errors in the file. */
 const errorsMax = 0.05;
 
-/** A column of the data, and the value in it that stands for a missing cell of a feature, besides NaN. */
+/** Where to see that a feature is missing: `column` holds `gap` or NaN. */
 type Mark = { readonly column: number; readonly gap: number };
 
-/** The `gap` of a column that only says whether cells are missing: every value but 0 does. */
+/** The `gap` of a missing-value indicator column: any nonzero value means missing. */
 const anyValue = Infinity;
 
-/** A missing number is NaN, or has become the mean of its column. */
+/** A missing number is NaN, or has been replaced by the mean of its column. */
 function markOf(feature: FeatureColumn, { storage }: Samples): Mark | undefined {
   if (feature.part !== undefined || feature.aside === true) return undefined;
   const { to, missing } = feature;
@@ -45,7 +45,7 @@ type FilledLate = {
   readonly label: string;
 };
 
-/** The columns of a training set whose cells are filled in rows of one class, or nearly so. */
+/** Finds the columns of a training set that are filled (almost) only in rows of one class. */
 function findFilledLate(arena: Arena, data: Samples): readonly FilledLate[] {
   const { classes, columns, schema, rows } = data;
   const truth = truthOf(arena, data);
@@ -58,7 +58,7 @@ function findFilledLate(arena: Arena, data: Samples): readonly FilledLate[] {
   if (marks.length === 0) return [];
   const byColumn: ((typeof marks)[number] | undefined)[] = Array.from({ length: columns });
   for (const mark of marks) byColumn[mark.column] = mark;
-  // Most cells are no gaps. One list tells so: the marks of thousands of columns do not fit into the cache.
+  // Most cells are not missing. A flat array tests that quickly; thousands of mark objects would not fit in cache.
   const gaps = Float64Array.from(byColumn, (mark) => mark?.gap ?? NaN);
   const cells = cellsIn(arena, data);
   visitCells(arena, data, { to: 0, width: columns }, (row, column, place) => {
@@ -78,7 +78,7 @@ function findFilledLate(arena: Arena, data: Samples): readonly FilledLate[] {
   });
 }
 
-/** Largest share of the expected rows of other classes that may contradict a synonym. */
+/** Maximum number of rows that contradict a synonym, as a fraction of the rows outside the largest class. */
 const contradictionsMax = 0.01;
 
 /** The value of each row in a column; undefined if the column has more or fewer categories than there are classes. */
@@ -89,7 +89,7 @@ function valuesOf(arena: Arena, data: Samples, feature: FeatureColumn) {
   return Float32Array.from(categoriesOf(arena, data, feature), (own) => (own < 0 ? NaN : own));
 }
 
-/** True if each class has a value of its own, with hardly an exception. `gap`: value of missing cells, besides NaN. */
+/** True if values and classes match one to one, with few exceptions. `gap`: value of missing cells, besides NaN. */
 function areSynonyms(
   values: Float32Array,
   truth: ArrayLike<number>,
@@ -111,9 +111,9 @@ function areSynonyms(
   return hasAll && expected >= othersMin && wrong <= contradictionsMax * expected;
 }
 
-/** Names of the columns that say the label in other words. */
+/** Names of the columns that restate the label. */
 function findSynonyms(arena: Arena, data: Samples, features: readonly FeatureColumn[]) {
-  // To find one column of sparse rows, all rows are searched.
+  // Skips large sparse data: extracting each column would scan all rows.
   if (data.storage === 'csr' && cellsOf(data) * features.length > limits.triedCellsMax) return [];
   const truth = truthOf(arena, data);
   return features.flatMap((feature) => {
@@ -126,14 +126,14 @@ function findSynonyms(arena: Arena, data: Samples, features: readonly FeatureCol
   });
 }
 
-/** `columns that …. If …, new rows lack them: --drop …`; nothing without columns. */
+/** The warning `columns that …. If …, new rows lack them: --drop …`; empty if there are no such columns. */
 function textsOf(names: readonly string[], rule: string, condition: string): readonly string[] {
   if (names.length === 0) return [];
   const why = `If they are ${condition}, new rows lack them, and the score is too good`;
   return [`columns that ${rule}. ${why}: --drop ${shellText(names.join())} leaves them out`];
 }
 
-/** Warns of columns that new rows may lack, in a training set in the memory of this host. */
+/** Warnings about columns that leak the label. Only for a training set in this host's memory. */
 export function tellingTexts(arena: Arena, data: Dataset): readonly string[] {
   if (data.kind !== 'samples' || data.schema?.named !== true || data.spill !== undefined) return [];
   if (data.classes.length < 2 || cellsOf(data) > limits.triedCellsMax) return [];

@@ -20,7 +20,7 @@ export function topicsJob(job: TopicsJob, hooks: JobHooks): Promise<JobDone> {
     if (paths.length === 0) {
       return { command: 'topics', model: trained.model, listing: await listWith(session) };
     }
-    // Only names and dates are needed; notes about words that were left out, as in training, are not interesting.
+    // Only names and dates are needed, so warnings about skipped words are dropped.
     const quiet: JobHooks = {
       ...hooks,
       onEvent: (event) => event.kind !== 'warning' && hooks.onEvent(event),

@@ -17,10 +17,10 @@ import type { Saving } from './saving.ts';
 
 declare const PERPETUUM_VERSION: string;
 
-/** A training whose data lies in the memory of its host. */
+/** A training whose data is loaded into its host's memory. */
 export type Loaded = {
   readonly job: TrainJob;
-  /** The saved states that the training continues from, if it saves states. */
+  /** The checkpoints to resume from, if the job has a folder for them. */
   readonly begun: Begun | undefined;
   /** Hooks of this process: every rank reports its own status and profile to them. */
   readonly allHooks: JobHooks;
@@ -33,7 +33,7 @@ export type Loaded = {
   readonly test: Dataset | undefined;
   readonly validation?: Dataset | undefined;
   readonly from: TrainedModel | undefined;
-  /** Present if `auto` was asked for: `job` and `model` are then the job and the model that `auto` has chosen. */
+  /** Set for `train auto`. `job` and `model` are then the ones that `auto` chose. */
   readonly chosen?: Choice;
   readonly startMs: number;
   readonly loadedMs: number;
@@ -68,7 +68,7 @@ async function writeRecord(job: TrainJob, host: Host, modelHash: string): Promis
   await saveRecord(record, card, records);
 }
 
-/** Bytes that left this host, and on which links. */
+/** Bytes that this host sent, in total and per link. */
 async function trafficOf(host: JobHost): Promise<Pick<TrainDone, 'bytesSent' | 'links'>> {
   const links = await host.linkStatistics();
   return { bytesSent: links.reduce((sum, link) => sum + link.bytesSent, 0), links };
@@ -117,7 +117,7 @@ export async function conclude(
   // The rows of a spread model are on all hosts, so all hosts save it.
   const saved = isSpread(outcome.trained) ? await save() : undefined;
   const done = await toldByFirst(world, async (): Promise<TrainDone> => {
-    // The traffic is read before the model is saved: later nothing may fail, even if the run is stopped for a lost host.
+    // Read before the model is saved: nothing may fail after that, even if a lost host stops the run.
     const traffic = await trafficOf(host);
     allHooks.onEvent({ kind: 'finished' });
     const { modelHash, out } = saved ?? (await save());
@@ -135,8 +135,8 @@ export async function conclude(
       out,
     };
   });
-  // States are removed only after all hosts know of the finished model, or cannot be told any more: if a host is lost
-  // earlier, the run begins again from the last state.
+  // Checkpoints are removed only once every reachable host knows that the model is finished. If a host is lost before
+  // that, the run restarts from the last checkpoint.
   await checkpoint?.end(end.stoppedEarly === undefined);
   for (const profile of (await host.meters?.end()) ?? []) allHooks.onEvent(profile);
   const threaded = job.record === undefined ? undefined : await withThreads(host);

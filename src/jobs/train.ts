@@ -22,7 +22,7 @@ import { conclude, type Learnt, type Loaded } from './train-result.ts';
 import { countLearnt, judgeUnseen, thresholdFacts } from './unseen.ts';
 import { requestOf, type Asked, wishFor, load } from './load.ts';
 
-/** The end of a training that was cut short: it had fewer passes than its model was asked for. */
+/** The number of passes done, and who stopped the training if it ended early. */
 function endOf(outcome: TrainOutcome, host: JobHost, reported: number) {
   const by = host.endedBy;
   if (by === undefined) return { passes: outcome.passes };
@@ -42,7 +42,7 @@ async function checkpointOf(
   return openCheckpoint({ ...job, checkpoint }, begun, means);
 }
 
-/** Warns of costs that no trial has weighed, as after an early end. */
+/** Warns if the threshold for --cost was not tuned on held-out rows, as after an early end. */
 function tellOfCosts(
   { warn }: Session,
   wish: Wish | undefined,
@@ -53,7 +53,7 @@ function tellOfCosts(
   warn(`${why}: the threshold is ${point.threshold}, which suits exact probabilities`);
 }
 
-/** Trains the model, and tries it on rows that it has not seen. `asked`: the job as it was typed. */
+/** Trains the model, and evaluates it on unseen rows. `asked`: the job as the user gave it. */
 async function learn(loaded: Loaded, asked: TrainJob, keeping: Checkpoint['keeping'] | undefined) {
   const { job, allHooks, host, world, model, data, test, validation, from } = loaded;
   let passes = 0;
@@ -75,7 +75,7 @@ async function learn(loaded: Loaded, asked: TrainJob, keeping: Checkpoint['keepi
   const trial = { model, request, heldBack: job.heldBack };
   const wish = wishFor(job, data);
   const point = thresholdFacts(trial, wish);
-  /** The model with the facts that it is saved with. */
+  /** Adds the facts that are saved with the model. */
   const complete = (trained: TrainedModel): TrainedModel => {
     const { facts, ...named } = withColumns(trained, data);
     return { ...named, facts: { ...facts, ...point } };
@@ -106,11 +106,11 @@ async function learn(loaded: Loaded, asked: TrainJob, keeping: Checkpoint['keepi
   const end = endOf(trained, host, passes);
   const unseen = await judgeUnseen(session, trained, {
     ...trial,
-    // A user who ends a training does not wait for another training, on a part of the rows.
+    // After an early stop, the user should not have to wait for a held-out evaluation.
     heldBack: end.stoppedEarly === undefined ? job.heldBack : undefined,
     files,
     learntFrom,
-    // The result names test files that were chosen by default.
+    // If the test files were chosen automatically, the result names them.
     ...(job.test.join() !== asked.test.join() && { names: job.test }),
     wish,
     ms: trainedMs - beganMs,
@@ -128,7 +128,7 @@ async function trainHere(job: TrainJob, hooks: JobHooks, given?: World): Promise
   const { threads, pushTimeoutMs } = job;
   const { makeHost } = hooks;
   // bsp promises the same bits everywhere, but fused multiply-add differs between machines. Small jobs avoid it, too:
-  // they may run without threads, where kernels have none, and must give the same bits as on threads.
+  // they may run without threads, on kernels that lack it, and must give the same bits as with threads.
   const files = [...job.data, ...job.test].map((path) => placeAt(hooks.remote, path));
   const reproducible = job.consistency === 'bsp' || areSmall(files, threadlessBytes(job));
   const [recording, check] = [job.record !== undefined, job.check === true];
@@ -166,8 +166,8 @@ async function trainHere(job: TrainJob, hooks: JobHooks, given?: World): Promise
 }
 
 /**
- * Trains on all hosts of `world`, which call it with the same job, but for the threads. Rank 0 saves the model; all
- * return its result. By default these are the hosts that have joined.
+ * Trains on all hosts of `world`, by default those that have joined. Each calls this with the same job, except for
+ * `threads`. Rank 0 saves the model, and all hosts return its result.
  */
 export const trainJob = (job: TrainJob, hooks: JobHooks, world?: World): Promise<TrainDone> =>
   withAddresses(job, hooks, (own, ownHooks) => trainHere(own, ownHooks, world));

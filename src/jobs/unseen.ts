@@ -1,4 +1,4 @@
-// Evaluates a training on other rows: test files, or a held-back part of its own rows.
+// Evaluates a training on unseen rows: test files, or a held-out part of the training rows.
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
 import type { World } from '../base/world.ts';
@@ -17,17 +17,17 @@ import { measureTraining, tryTraining, type HeldBack } from './held-back.ts';
 import type { TrainJob } from './job.ts';
 import { learntRows, tryOtherRows, type OtherRows } from './other-rows.ts';
 
-/** Evaluation of a model on other rows, and the origin of these. */
+/** The evaluation of a model on unseen rows, and where these came from. */
 export type Unseen = Evaluation & {
   readonly from: 'files' | 'held back';
   /** Names of the test files, if they were found in a folder. */
   readonly files?: readonly string[];
-  /** For held-back rows: number of parts that were tested one after the other, and the deciding metric on each. */
+  /** For held-out rows: the number of folds, the main metric, and its value on each fold. */
   readonly folds?: number;
   readonly metric?: string;
   readonly scores?: readonly number[];
   readonly operatingPoint?: OperatingPoint;
-  /** Rows of the test files that the model has learnt from, if there are many. */
+  /** Number of test rows that are also in the training set, if there are many. */
   readonly learntFrom?: number;
   /**
    * Evaluation on later rows, or on rows of new groups. Present if the table suggests that new rows will be of that
@@ -48,16 +48,16 @@ type Asked = {
   readonly heldBack: HeldBack | undefined;
 };
 
-/** A training before the best model is known. */
+/** Like `Asked`, but before `auto` has chosen the model. */
 type Checked = Omit<Asked, 'model'> & { readonly model: Pick<AnyTrainable, 'noProbabilities'> };
 
-/** The reason why a training cannot be tested on a part of its own rows, whatever the rows are. */
+/** The reason why no rows can be held out, whatever the data is; undefined if there is no such reason. */
 function whyNever(world: Pick<World, 'size'>, from: TrainedModel | undefined): string | undefined {
   if (world.size > 1) return 'several hosts each hold a part of them';
   return from && 'the model that training goes on from may have seen them';
 }
 
-/** The reason why a training cannot be tested on a part of its own rows; undefined if it can. */
+/** The reason why no rows of this data can be held out; undefined if some can. */
 function whyNot({ world }: Session, { request }: Pick<Asked, 'request'>): string | undefined {
   const data = request.data as Dataset;
   const why = whyNever(world, request.from);
@@ -78,14 +78,14 @@ function whyNoPoint({ model, request }: Checked): string | undefined {
   return typeof why === 'function' ? why(request.options) : why;
 }
 
-/** @throws ERR_CONFIG with `why`, the reason why no rows can be held back, if there is one */
+/** @throws ERR_CONFIG if `why`, a reason why no rows can be held out, is set */
 function refuseToHold(why: string | undefined): void {
   if (why === undefined) return;
   const cannot = 'no rows can be held back to try the model on';
   throw new SystemError('ERR_CONFIG', `${cannot}: ${why}\nname a file with --test`);
 }
 
-/** Checks before the data is read that rows can be held back, if that was asked for. @throws ERR_CONFIG */
+/** If the user asked to hold out rows, checks that this is possible before the data is read. @throws ERR_CONFIG */
 export function checkHolding(
   heldBack: HeldBack | undefined,
   world: World,
@@ -94,7 +94,7 @@ export function checkHolding(
   if (heldBack?.asked === true) refuseToHold(whyNever(world, from));
 }
 
-/** A warning if no rows can be held back, so that --time has nothing to choose. */
+/** A warning if --time has no effect because no rows can be held out. */
 export function idleTimeText(
   { apart }: Pick<TrainJob, 'apart'>,
   world: Pick<World, 'size'>,
@@ -115,7 +115,7 @@ export function checkHeldBack(session: Session, asked: Checked, wish: Wish | und
   if (asked.heldBack?.asked === true) refuseToHold(whyNot(session, asked));
 }
 
-/** The facts of a model with its requested threshold. A trial may find a better one for costs. */
+/** The model facts for the requested threshold. With --cost, the held-out evaluation may find a better one. */
 export function thresholdFacts(
   asked: Checked,
   wish: Wish | undefined,
@@ -142,7 +142,7 @@ type Trying = Asked & {
   readonly ms: number;
 };
 
-/** Evaluates a classifier or number model on a part of its rows, if that is worth the time. */
+/** Evaluates a classifier or regressor on held-out rows, if the user asked for it or it is quick. */
 async function tryLabelled(
   session: Session,
   { ms, wish, ...asked }: Trying,
@@ -162,10 +162,7 @@ async function tryLabelled(
   return { from: 'held back', ...tried, ...(others && { others }) };
 }
 
-/**
- * True for ratings and labelled documents that a model learns from in a short time. Others are held back only on
- * request.
- */
+/** True for ratings and labelled documents that train quickly. Other data is held out only on request. */
 function isSoonTried({ model, request, ms }: Trying): boolean {
   const data = request.data as Dataset;
   if (data.kind === 'samples' || ms > limits.triedMs) return false;
@@ -173,7 +170,7 @@ function isSoonTried({ model, request, ms }: Trying): boolean {
   return model.labels === 'class' && data.nonzeros <= limits.triedCellsMax;
 }
 
-/** Evaluates a training on held-back data. The model exists already, so errors do not end the run. */
+/** Evaluates a training on held-out data. The model already exists, so errors do not end the run. */
 async function judgeHeldBack(
   session: Session,
   learnt: TrainOutcome,
@@ -199,7 +196,7 @@ async function judgeHeldBack(
   }
 }
 
-/** Rows of test files that a model will learn from, if they matter and are soon counted. Training may scale its rows. */
+/** Counts the test rows that are also training rows, if that is quick. Call it before training scales the rows. */
 export function countLearnt(
   { host }: Session,
   data: Dataset,
@@ -212,7 +209,7 @@ export function countLearnt(
   return learntRows(host.arena, data, tested);
 }
 
-/** The part of a result that evaluates the model on other rows. */
+/** Evaluates the model on held-out rows and on test files. */
 export async function judgeUnseen(
   session: Session,
   learnt: TrainOutcome,

@@ -1,5 +1,5 @@
-// Loads a user's own program, to train it as a model: `perpetuum train ./my-program.js DATA`. Versions of Node.js that run
-// JavaScript alone get programs in TypeScript from the esbuild of their project.
+// Loads a user's program to train it as a model: `perpetuum train ./my-program.js DATA`. If Node.js is too old to run
+// TypeScript, the program is compiled with the esbuild of the user's project.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
@@ -24,7 +24,7 @@ type Esbuild = {
   };
 };
 
-/** A program and the files that it imports as one module. @throws ERR_CONFIG with the wrong line */
+/** Bundles a program and its imports into one module. @throws ERR_CONFIG naming the faulty line */
 function bundled({ buildSync }: Esbuild, path: string): Uint8Array {
   try {
     const { outputFiles } = buildSync({
@@ -43,7 +43,7 @@ function bundled({ buildSync }: Esbuild, path: string): Uint8Array {
   }
 }
 
-/** Writes a program in TypeScript as a module for this Node.js, by the esbuild of its project. @throws ERR_CONFIG */
+/** Compiles a TypeScript program with its project's esbuild, and returns the module's path. @throws ERR_CONFIG */
 async function compile(path: string): Promise<string> {
   const folder = dirname(resolve(path));
   const compiler = projectFile(folder, 'esbuild/lib/main.js');
@@ -67,14 +67,14 @@ async function compile(path: string): Promise<string> {
   return compiled;
 }
 
-/** The module that runs for a program: the program itself, unless it is TypeScript and Node.js is too old for that. */
+/** Path of the module to run: the program itself, or its compiled form if this Node.js cannot run TypeScript. */
 async function runnable(path: string): Promise<string> {
   const { features } = process;
   const runsAll = 'typescript' in features && features.typescript !== false;
   return /\.m?ts$/.test(path) && !runsAll ? compile(path) : path;
 }
 
-/** `file:///p.mjs:3`: the line that Node reports, which an error of `import` lacks. */
+/** Finds the line of a syntax error, as `p.mjs:3`, with `node --check`. The error from `import` does not have it. */
 function syntaxPlace(path: string): string | undefined {
   const { stderr } = spawnSync(process.execPath, ['--check', resolve(path)], { encoding: 'utf8' });
   const [, line] = /:(\d+)\r?\n/.exec(stderr) ?? [];
@@ -95,7 +95,7 @@ function remedyOf(path: string, error: Error): string {
   return line === undefined ? '' : `\nat ${path}:${line}`;
 }
 
-/** Exports of the module at `path`, and the address from which threads load them. @throws ERR_CONFIG with the wrong line */
+/** The module's exports, and the URL from which threads load it. @throws ERR_CONFIG naming the faulty line */
 async function loadModule(
   path: string,
 ): Promise<{ readonly url: string; readonly loaded: object }> {

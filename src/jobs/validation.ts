@@ -1,4 +1,4 @@
-// Reads the rows that decide when a training stops, where an option of the model names their file.
+// Reads the validation rows for early stopping, if an option of the model names their file.
 import type { Dataset, Samples } from '../data/dataset.ts';
 import type { Session } from '../models/contract/model.ts';
 import type { ModelOptions } from '../models/contract/options.ts';
@@ -6,7 +6,7 @@ import type { InputOptions } from './job.ts';
 import { readSamples, withLoaders, type Reading } from './input.ts';
 import { renamedOptions, validationFiles, withRemote } from './job-files.ts';
 
-/** Rows with the classes and columns of the data; undefined without a file. */
+/** Reads the validation rows with the classes and columns of `data`; undefined if no file is named. */
 export async function readValidation(
   reading: Reading,
   options: ModelOptions,
@@ -14,7 +14,7 @@ export async function readValidation(
 ): Promise<Samples | undefined> {
   const files = validationFiles(options);
   if (files.length === 0) return undefined;
-  // `housing` decides for the training data, not for these rows.
+  // `housing` (memory or disk) applies only to the training data.
   const { housing: _, ...rest } = reading;
   return readSamples({ ...rest, compared: true }, files, data as Samples);
 }

@@ -1,4 +1,4 @@
-// Finds the class of interest in the data of a training, which passes it on to the model.
+// Finds the class of interest (the positive class) and records it in the training data, for the model to use.
 import { SystemError } from '../base/errors.ts';
 import type { Dataset, Samples } from '../data/dataset.ts';
 import { withTarget } from '../data/targets.ts';
@@ -29,14 +29,14 @@ async function wantedOf(data: Labelled, place: Place, asked: string | undefined)
   return wanted === undefined ? {} : { wanted };
 }
 
-/** The labels of some data, one after the other if it has several. */
+/** The data as one labelled set per target. */
 function labelsIn(data: Dataset): readonly Labelled[] {
   if (data.kind === 'ratings') return [];
   const targets = data.kind === 'samples' ? data.targets : undefined;
   return targets?.map((target) => withTarget(data as Samples, target)) ?? [data];
 }
 
-/** The data with the class of interest: `asked`, or the class by the rule. @throws ERR_CONFIG for an unknown class */
+/** Sets the class of interest: `asked`, or else the choice of `wantedClass`. @throws ERR_CONFIG for an unknown class */
 export async function withWanted<Data extends Dataset>(
   data: Data,
   place: Place,

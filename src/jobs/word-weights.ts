@@ -1,4 +1,4 @@
-// Weighs the words of texts by their rarity (tf-idf) where rows that a trial holds back are predicted better so.
+// Switches the words of text columns to tf-idf weights if that predicts held-out rows better than plain counts.
 import { limits } from '../base/limits.ts';
 import type { Dataset, Samples } from '../data/dataset.ts';
 import type { World } from '../base/world.ts';
@@ -13,15 +13,15 @@ import type { JobHooks, TrainJob } from './job.ts';
 import { readFor, type Read } from './reading.ts';
 import type { LooseModel } from '../models/contract/model.ts';
 
-/** Numbers of rows for which both ways are tried. Fewer tell little; more would take too long to read a second time. */
+/** Range of row counts for the trial. Fewer rows tell too little; more take too long to read a second time. */
 const [rowsMin, rowsMax] = [200, 50_000];
-/** Most rows of a trial. */
+/** Maximum number of rows in a trial. */
 const triedMax = 4000;
 /** A trial ends early: predictions settle long before the objective does. */
 const rough = { tolerance: 0.01, passes: 40 };
 /**
- * λ, times the rows, for words weighted by rarity: their numbers are small, so their weights must be large. On
- * held-back posts of 20 Newsgroups log loss was lower with a hundredth than with the λ of counts.
+ * λ × rows for tf-idf. Its values are small, so the weights must be large. On held-out posts of 20 Newsgroups, 0.01
+ * gave a lower log loss than the λ used for counts.
  */
 const penalty = 0.01;
 /** Options by which the user sets a penalty. */
@@ -34,11 +34,11 @@ type Loading = {
   readonly hooks: JobHooks;
   readonly world: World;
   readonly model: LooseModel;
-  /** The training of a part of the rows. */
+  /** The model and request for a training on `data`. */
   trialOf(job: TrainJob, data: Samples): Omit<Trial, 'how'>;
 };
 
-/** True if a command leaves open how words count, and one host can try both ways. */
+/** True if the command leaves the word weighting open, and a single host can try both ways. */
 function isOpen({ job, world }: Loading, data: Dataset): data is Samples {
   if (job.alike !== true || world.size > 1 || data.kind !== 'samples') return false;
   const { input, typed = [], warmStart, checkpoint } = job;
@@ -51,7 +51,7 @@ function isOpen({ job, world }: Loading, data: Dataset): data is Samples {
   return !isDecided && hasWords && isRead && data.rows >= rowsMin && data.rows <= rowsMax;
 }
 
-/** The job with its data, whose words count by their rarity if that is better. */
+/** Returns the job and its data, switched to tf-idf if a trial shows that this is better. */
 export async function withWeighedWords(
   host: JobHost,
   loading: Loading,

@@ -1,7 +1,7 @@
-// Evaluates predicted classes, one by one, and their probabilities.
+// Evaluates predicted classes and their probabilities, overall and per class.
 //
 //   log loss   −(1/n) Σ ln p(true class)
-//   Brier      of two classes (1/n) Σ (p(second) − y)², of more (1/n) Σ_i Σ_k (p_ik − y_ik)²
+//   Brier      two classes: (1/n) Σ (p(second) − y)²; more: (1/n) Σ_i Σ_k (p_ik − y_ik)²
 import { marginOfShare } from './margins.ts';
 import { judgeRanking } from './ranking.ts';
 import type { ClassReport, Mistake, OneClass } from './report.ts';
@@ -10,9 +10,9 @@ import { wantedClass } from './wanted.ts';
 /** Scores of some rows, with their true classes. */
 export type Scored = {
   readonly classes: readonly string[];
-  /** Number of the class of interest, or −1; by wanted.ts when absent. */
+  /** Index of the class of interest, or −1. Default: the choice of wanted.ts. */
   readonly wanted?: number;
-  /** Number of each row's class; −1: the model does not know its label. */
+  /** Class index of each row; −1 if the model does not know the row's label. */
   readonly truth: Int32Array;
   /** Rows × classes, row-major. */
   readonly probabilities?: Float32Array;
@@ -22,12 +22,12 @@ export type Scored = {
 
 const confusionMax = 100;
 const mistakesMax = 20;
-/** Rankings sort the rows once for each class: above this many rows × classes they are left out. */
+/** Ranking metrics sort the rows once per class, so they are skipped above this many rows × classes. */
 const rankedMax = 50_000_000;
 /** Bytes that a ranking takes for each row: its scores, and its score for the class being ranked. */
 const rankedBytes = (classes: number) => 4 * classes + 8;
 
-/** Probabilities of a row as ln(p / (1 − p)), which distinguishes rows that are nearly certain. */
+/** The log-odds ln(p / (1 − p)) of a class for a row. Unlike p, they tell nearly certain rows apart. */
 function oddsOf(shares: Float32Array, row: number, classes: number, one: number): number {
   const own = shares[row * classes + one]!;
   if (own < 0.5) return Math.log(own / (1 - own));
@@ -36,7 +36,7 @@ function oddsOf(shares: Float32Array, row: number, classes: number, one: number)
   return Math.log(own / others);
 }
 
-/** Scores for a class: of its own rows, and of all other rows. */
+/** The scores for class `one`, split into its own rows and all other rows. */
 export function sidesOf(
   { classes: { length: K }, truth, probabilities, scores }: Scored,
   one: number,
@@ -65,15 +65,15 @@ const share = (part: number, whole: number) => (whole === 0 ? null : part / whol
 /** Predictions for a batch of rows. */
 type Said = Pick<Scored, 'probabilities' | 'scores'> & {
   readonly best: Int32Array;
-  /** Least probability in the log loss: smaller ones are raised to it. */
+  /** The log loss clips probabilities to at least this value. */
   readonly least?: number;
 };
 
 /** Sums over all batches so far. */
 type Sums = {
-  /** Rows by true and predicted class. */
+  /** Row counts, keyed by true class × number of classes + predicted class. */
   readonly counts: Map<number, number>;
-  /** Rows whose label the model knows, and the rows with probabilities among them. */
+  /** `known`: rows whose label the model knows. `shared`: how many of them have probabilities. */
   known: number;
   shared: number;
   losses: number;
@@ -83,7 +83,7 @@ type Sums = {
 /** Predictions of some rows, with their true classes. */
 export type Judged = Scored & Said;
 
-/** Adds rows [first, …) of `truth`, as many as there are predictions. */
+/** Adds a batch of predictions to the sums. The batch starts at row `first` of `truth`. */
 function addRows(
   sums: Sums,
   { classes: { length: K }, truth }: Pick<Scored, 'classes' | 'truth'>,
@@ -192,13 +192,13 @@ function reportBy(
 export type ClassJudge = {
   /** True if there are too many rows to rank them. */
   readonly isUnranked: boolean;
-  /** Adds predictions for rows from number `first` on. */
+  /** Adds a batch of predictions that starts at row `first`. */
   add(said: Said, first: number): void;
   /** The report, and the scores that curves are drawn from. With too many rows to rank there are no scores. */
   end(): { readonly report: ClassReport; readonly judged: Scored };
 };
 
-/** Evaluates predictions batch by batch, and keeps only scores that are ranked. `room`: bytes that rankings may take. */
+/** Evaluates predictions batch by batch, and keeps scores only for ranking. `room`: memory limit for that, in bytes. */
 export function openClassJudge(
   { classes, wanted }: Pick<Scored, 'classes' | 'wanted'>,
   truth: Int32Array,

@@ -1,4 +1,4 @@
-// Curves that a page draws from predictions and true labels, with as few points as a screen can show.
+// Curves for the evaluation page, from predictions and true labels, thinned to the points that a screen can show.
 //
 //   ROC                false positive rate (x), true positive rate (y)
 //   precision–recall   recall (x), precision (y)
@@ -8,7 +8,7 @@ import { sidesOf, type Scored } from './classes.ts';
 import { descend, type Step } from './ranking.ts';
 import type { ClassReport, NumberReport } from './report.ts';
 
-/** Rows whose predicted probability lies between two tenths. */
+/** A calibration bin: the rows whose predicted probability falls into one tenth of [0, 1]. */
 export type Bin = {
   readonly from: number;
   readonly to: number;
@@ -27,7 +27,7 @@ export type ClassCurves = {
   readonly calibration?: readonly Bin[];
 };
 
-/** Errors of the rows of a decile: a tenth of them is below `low`, a tenth above `high`. */
+/** Errors of the rows of a decile. `low`, `middle` and `high` are their 10th, 50th and 90th percentiles. */
 export type Errors = {
   readonly from: number;
   readonly to: number;
@@ -37,17 +37,17 @@ export type Errors = {
 };
 
 export type NumberCurves = {
-  /** True and predicted numbers of some rows, evenly chosen from the smallest to the largest. */
+  /** True and predicted values of a sample of rows, evenly spaced in the order of the true values. */
   readonly points: readonly Point[];
   readonly errors: readonly Errors[];
 };
 
-/** Most classes with curves: the largest ones. */
+/** Only this many of the largest classes get curves. */
 const classesMax = 20;
 const pointsMax = 200;
 const bins = 10;
 
-/** Keeps points that are far enough apart to be seen; those between them lie on a line. */
+/** Keeps only points that are far enough apart to be seen. Straight lines replace the others. */
 function rocOf(steps: readonly Step[]): readonly Point[] {
   const { positives, negatives } = steps.at(-1)!;
   const gap = 4 / pointsMax;
@@ -105,12 +105,12 @@ function calibrationOf({ classes, truth }: Scored, shares: Float32Array, one: nu
   });
 }
 
-/** Curves of the largest classes against all others; none if the model gives no scores, or if one side has no rows. */
+/** One-vs-rest curves of the largest classes. None if the model has no scores, or if one side has no rows. */
 export function classCurves(judged: Scored, { classes }: ClassReport): readonly ClassCurves[] {
   const largest = [...classes.keys()].sort((a, b) => classes[b]!.rows - classes[a]!.rows);
   const { probabilities } = judged;
   return largest.slice(0, classesMax).flatMap((one): ClassCurves[] => {
-    // A class without an area has no curve either.
+    // A class without an AUC has no curve either.
     const { label, auc } = classes[one]!;
     const sides = auc === null ? undefined : sidesOf(judged, one);
     if (sides === undefined) return [];
@@ -126,7 +126,7 @@ export function classCurves(judged: Scored, { classes }: ClassReport): readonly 
   });
 }
 
-/** Rows without a number are left out, as in the report. */
+/** Rows without a true value are skipped, as in the report. */
 export function numberCurves(
   numbers: ArrayLike<number>,
   predicted: ArrayLike<number>,

@@ -1,12 +1,12 @@
-// Sums and order statistics over the rows that have a number, without a copy of their values: there may be more rows than
-// memory has room for copies.
+// Sums and order statistics over the rows whose true value is not NaN. The values are not copied, because there may be
+// too many rows for a copy to fit in memory.
 //
-// Numbers are sorted by the digits of their 64 bits, 16 bits each:
+// Order statistics use radix selection on the 64 bits of a number, with digits of 16 bits:
 //
-//   count the first digits ─▶ the digit that a place falls into ─▶ sort these numbers, or, if there are many, count
-//                                                                   their next digits
+//   count the first digits ─▶ find the bucket of the wanted rank ─▶ sort that bucket or, if it is large, repeat
+//                                                                   with the next digit
 
-/** A value of each row. */
+/** Returns a value for a row. */
 export type Of = (row: number) => number;
 
 export type KnownRows = {
@@ -14,18 +14,18 @@ export type KnownRows = {
   each(call: (row: number) => void): void;
   /** Σ of(row), in the order of the rows. */
   sum(of: Of): number;
-  /** Values at ascending places of their sorted array. */
+  /** The values at these indices of the sorted order. `places` must be ascending. */
   sortedAt(of: Of, places: readonly number[]): readonly number[];
 };
 
-/** Most numbers that are sorted together. */
+/** Maximum size of a bucket that is sorted directly. */
 const sortedMax = 2 ** 20;
 const digits = 4;
 
 const cell = new Float64Array(1);
 const words = new Uint32Array(cell.buffer);
 
-/** Digits in the order of the numbers: the digits of negative numbers are inverted. */
+/** The nth 16-bit digit of a key that sorts like the number. For negative numbers the digits are inverted. */
 function digitOf(value: number, nth: number): number {
   cell[0] = value;
   const word = words[nth < 2 ? 1 : 0]!;
@@ -54,7 +54,7 @@ function sorted({ each }: Rows, of: Of, prefix: readonly number[], count: number
   return found.sort();
 }
 
-/** Of the numbers that begin with the given digits, those at `places` in their order. */
+/** Among the numbers whose digits begin with `prefix`, selects the ones at sorted indices `places`. */
 function select(
   rows: Rows,
   of: Of,
@@ -76,7 +76,7 @@ function select(
     if (count > sortedMax && longer.length < digits) {
       found.push(...select(rows, of, within, longer));
     } else {
-      // Numbers with equal digits are equal, so the first one is enough.
+      // If all digits are equal, so are the numbers, and the first one is enough.
       const isOne = longer.length === digits;
       const values = sorted(rows, of, longer, isOne ? 1 : count);
       found.push(...within.map((place) => values[isOne ? 0 : place]!));
@@ -85,7 +85,7 @@ function select(
   return found;
 }
 
-/** `numbers`: the number of each row, NaN where it has none. */
+/** `numbers`: the true value of each row, or NaN. */
 export function openKnownRows(numbers: ArrayLike<number>): KnownRows {
   const each = (call: (row: number) => void) => {
     for (let row = 0; row < numbers.length; row++) if (!Number.isNaN(numbers[row]!)) call(row);

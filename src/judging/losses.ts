@@ -1,10 +1,10 @@
-// Losses of predicted numbers besides squared errors, as evaluations report them: the mean over the rows, beside that
-// of a plain guess.
+// Regression losses other than squared error, as evaluations report them: the mean over the rows, next to the loss of a
+// constant baseline.
 //
 //   poisson, gamma, tweedie   deviance of the mean μ, of power ρ = 1, 2 and between:
 //                             2 (y^(2−ρ) / ((1−ρ) (2−ρ)) − y μ^(1−ρ) / (1−ρ) + μ^(2−ρ) / (2−ρ))
-//   huber                     ½ r² of errors r up to δ, beyond that δ (|r| − δ/2)
-//   quantile                  α r of numbers above the prediction, (1−α) |r| of those below
+//   huber                     ½ r² for errors r up to δ, beyond that δ (|r| − δ/2)
+//   quantile                  α r if the number is above the prediction, (1−α) |r| if below
 
 import { openKnownRows, type KnownRows, type Of } from './known-rows.ts';
 import { marginOfMean } from './margins.ts';
@@ -33,7 +33,7 @@ export const lossNames = {
 
 type Logarithmic = Extract<NumberLoss, { readonly kind: 'poisson' | 'gamma' | 'tweedie' }>;
 
-/** True if the score of a model that is trained by this loss is the logarithm of the mean. */
+/** True if a model trained with this loss has a log link: its score is the logarithm of the mean. */
 export const isLogarithmic = (loss: NumberLoss | undefined): loss is Logarithmic =>
   loss !== undefined && ['poisson', 'gamma', 'tweedie'].includes(loss.kind);
 
@@ -71,7 +71,7 @@ export function lossOfNumber(loss: NumberLoss, y: number, predicted: number): nu
   }
 }
 
-/** The constant that a plain guess predicts, for each unit of exposure. */
+/** The constant that the baseline predicts, per unit of exposure. */
 function guessOf(loss: NumberLoss, rows: KnownRows, truth: Of, exposure: Of): number {
   if (!isLogarithmic(loss)) {
     const share = loss.kind === 'quantile' ? loss.quantile : 0.5;
@@ -81,7 +81,7 @@ function guessOf(loss: NumberLoss, rows: KnownRows, truth: Of, exposure: Of): nu
   return rows.sum(truth) / rows.sum(exposure);
 }
 
-/** Rows without a number are left out. `exposures`: what each number was counted over; 1 when absent. */
+/** Skips rows without a true value. `exposures`: the time or size that each value was counted over; default 1. */
 export function judgeLoss(
   loss: NumberLoss,
   numbers: ArrayLike<number>,

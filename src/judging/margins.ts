@@ -1,6 +1,6 @@
-// How far a score may be off because it was measured on some rows only: half the width of its 95 % interval.
+// The sampling error of a score that was measured on a finite number of rows: half the width of its 95 % interval.
 //
-//   share of rows   Wilson's interval, which also holds where none or all are right
+//   share of rows   Wilson's interval, which is also valid at 0 % and 100 %
 //   mean of rows    1.96 standard errors
 import type { ClassReport } from './report.ts';
 
@@ -20,8 +20,8 @@ export const marginOfMean = (mean: number, squares: number, rows: number): numbe
   normalWidth * Math.sqrt(Math.max(0, squares - mean ** 2) / Math.max(1, rows - 1));
 
 /**
- * True if a constant guess, the most frequent label, may be right as often as the model. Both are judged on the same
- * rows, so only rows count where one is right and the other wrong (McNemar 1947).
+ * True if the model is not significantly better than always predicting the most frequent label. Both are scored on the
+ * same rows, so only rows where exactly one of them is right count (McNemar 1947).
  */
 export function isLikeGuess({ classes, guess }: Pick<ClassReport, 'classes' | 'guess'>): boolean {
   let [gained, lost] = [0, 0];

@@ -16,7 +16,7 @@ function medianOf({ count, sortedAt }: KnownRows, of: Of): number {
   return (low + high) / 2;
 }
 
-/** Rows by their true numbers, cut into tenths; equal numbers stay together. */
+/** Divides the rows into deciles of their true values. Equal values stay together. */
 function decilesOf({ count, each, sortedAt }: KnownRows, truth: Of, error: Of): Decile[] {
   const places = Array.from({ length: parts }, (_, i) => {
     return Math.round(((i + 1) * count) / parts) - 1;
@@ -42,7 +42,7 @@ function decilesOf({ count, each, sortedAt }: KnownRows, truth: Of, error: Of): 
   });
 }
 
-/** Loss and exposures that the numbers were learnt by. */
+/** The loss and exposures that the model was trained with. */
 type Learnt = {
   readonly loss?: NumberLoss | undefined;
   readonly exposures?: ArrayLike<number> | undefined;
@@ -68,7 +68,7 @@ function judgeEnds({ count, sum }: KnownRows, { percent, low, high }: Ends, trut
   } satisfies IntervalReport;
 }
 
-/** Rows without a number are left out; undefined when none is left. */
+/** Skips rows without a true value; undefined if no row has one. */
 export function judgeNumbers(
   numbers: ArrayLike<number>,
   predicted: ArrayLike<number>,
@@ -108,15 +108,15 @@ export function judgeNumbers(
 type Said = Omit<Learnt, 'loss'> & { readonly values: ArrayLike<number> };
 
 export type NumberJudge = {
-  /** Adds predictions for rows from number `first` on. */
+  /** Adds a batch of predictions that starts at row `first`. */
   add(said: Said, first: number): void;
-  /** Undefined if no row has a number. */
+  /** Undefined if no row has a true value. */
   end(): NumberReport | undefined;
-  /** Sums over all rows. */
+  /** The predictions for all rows. */
   readonly values: Float32Array | Float64Array;
 };
 
-/** Evaluates predictions batch by batch. The first batch shows which facts its rows have. */
+/** Evaluates predictions batch by batch. The first batch determines whether there are exposures and intervals. */
 export function openNumberJudge(
   { values: some, loss, exposures, ends, dated }: Said & Pick<Learnt, 'loss'>,
   truth: ArrayLike<number>,

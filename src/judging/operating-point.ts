@@ -1,5 +1,5 @@
-// The least probability at which a row of two classes counts as the class of interest: one half, unless mistakes of
-// one kind cost more than mistakes of the other.
+// The decision threshold for two classes: the minimum probability at which a row is assigned to the class of interest.
+// It is 0.5 unless one kind of mistake costs more than the other.
 import { SystemError } from '../base/errors.ts';
 import { sidesOf, type Judged } from './classes.ts';
 import { descend } from './ranking.ts';
@@ -8,7 +8,7 @@ import { wantedClass } from './wanted.ts';
 export type OperatingPoint = {
   /** The class of interest. */
   readonly label: string;
-  /** Least probability with which a row counts as this class. */
+  /** Minimum probability for a row to be assigned to this class. */
   readonly threshold: number;
 };
 
@@ -17,7 +17,7 @@ export type Costs = { readonly missed: number; readonly falseAlarm: number };
 
 /** A threshold between two classes, or the costs to compute one from. */
 export type Wish = {
-  /** The class of interest; by wanted.ts when absent. */
+  /** The class of interest. Default: the choice of wanted.ts. */
   readonly label?: string;
   readonly threshold?: number;
   readonly costs?: Costs;
@@ -35,7 +35,7 @@ export function decide(
   );
 }
 
-/** Rounds to 4 digits, or to as many as tell the share from 1, which no row may reach. */
+/** Rounds to 4 digits, or more if the result would be 1: a threshold of 1 might never be reached. */
 function rounded(share: number): number {
   let digits = 4;
   while (share < 1 && Number(share.toPrecision(digits)) === 1) digits += 1;
@@ -43,8 +43,8 @@ function rounded(share: number): number {
 }
 
 /**
- * The threshold with the lowest cost on these rows, half-way between the last row that counts and the next. Among
- * equal ones, the nearest to the threshold that exact probabilities would need.
+ * The threshold with the lowest cost on these rows, halfway between two adjacent scores. Ties go to the threshold
+ * nearest to the optimum for calibrated probabilities.
  */
 function cheapestPoint(judged: Judged, point: OperatingPoint, costs: Costs): OperatingPoint {
   const { label, threshold: exact } = point;
@@ -68,7 +68,10 @@ function cheapestPoint(judged: Judged, point: OperatingPoint, costs: Costs): Ope
   return { label, threshold: rounded(best.threshold) };
 }
 
-/** The operating point with the requested threshold, or with the one that costs need if probabilities are exact. */
+/**
+ * The operating point with the requested threshold, or the one that is optimal for the costs if probabilities are
+ * calibrated.
+ */
 export function pointAt(
   classes: readonly string[],
   { label = classes[wantedClass(classes)]!, threshold, costs }: Wish,
@@ -77,7 +80,7 @@ export function pointAt(
   return { label, threshold: threshold ?? falseAlarm / (falseAlarm + missed) };
 }
 
-/** The operating point for a request. @throws ERR_CONFIG for a model that has not two classes */
+/** The operating point for a request. @throws ERR_CONFIG unless the model has exactly two classes */
 export function chooseThreshold(judged: Judged, wish: Wish): OperatingPoint {
   const { classes } = judged;
   if (classes.length !== 2) {

@@ -2,15 +2,15 @@
 // tested on rows drawn at random from such a table seems better than it is. Pure.
 import type { Report } from './report.ts';
 
-/** Least number of changes of time that can show an order. */
+/** Minimum number of time changes between adjacent rows that is needed to detect an order. */
 const stepsMin = 20;
 /**
- * Least share of these changes in one direction. Rows in random order have half of them in each; a table of several
- * series, one below the other, has most of them in one.
+ * Minimum fraction of these changes that go in the same direction. In random order about half do. In a table of several
+ * series, one after the other, most do.
  */
 const orderedShare = 0.75;
 
-/** Number of changes of the time from row to row, if rows are in order of time, or in several series; else 0. */
+/** How often the time changes between adjacent rows, if they form one or more time series; else 0. */
 export function stepsInOrder(times: Float32Array): number {
   let [later, earlier] = [0, 0];
   for (let row = 1; row < times.length; row++) {
@@ -21,12 +21,12 @@ export function stepsInOrder(times: Float32Array): number {
   return steps >= stepsMin && Math.max(later, earlier) >= orderedShare * steps ? steps : 0;
 }
 
-/** Least number of groups from which a dependence can be concluded. */
+/** Minimum number of groups with several rows that is needed to detect a dependence. */
 const groupsMin = 10;
 /**
- * Highest error, as a share of a constant guess's error, of predicting a label from the other rows of the group.
- * Categories such as a city tell something about most labels, and new rows rarely bring new ones; patients and other
- * things with an id are often new.
+ * Rows count as dependent if predicting a label from the rest of its group leaves at most this fraction of the
+ * baseline's error. The bar is strict for categories such as a city: they often correlate with the label, and new rows
+ * rarely bring new ones. It is loose for ids, such as patients, which are often new.
  */
 const leftMax = { category: 0.25, identifier: 0.9 };
 
@@ -44,7 +44,7 @@ function errorByOthers(labels: ArrayLike<number>, row: number, group: Others, is
   return found === own ? 0 : 1;
 }
 
-/** True if rows of a group share their label, as a patient's rows do: a model may learn the groups by heart. */
+/** True if rows of a group tend to share their label, as a patient's rows do. A model may then memorise the groups. */
 export function tellEachOther(
   groups: Int32Array,
   labels: Int32Array | Float32Array,
@@ -75,11 +75,11 @@ export function tellEachOther(
   return left <= leftMax[by] * guess;
 }
 
-/** Least ratio of mean errors, and least difference of accuracies, for a warning. */
+/** Minimum ratio of mean errors, and minimum difference in accuracy, for a warning. */
 const errorsApart = 1.5;
 const accuracyApart = 0.05;
 
-/** True if a model is clearly worse on other rows than on rows drawn at random. */
+/** True if a model is clearly worse on the `other` split than on the random split `drawn`. */
 export function isWorse(other: Report, drawn: Report): boolean {
   if (other.kind === 'numbers' && drawn.kind === 'numbers') {
     const isAsked = other.loss === undefined;

@@ -6,7 +6,7 @@
 
 type Ranking = { readonly auc: number; readonly averagePrecision: number };
 
-/** Counts of both sides' rows that have at least this score. */
+/** Numbers of positive and negative rows that have at least this score. */
 export type Step = {
   readonly score: number;
   readonly positives: number;

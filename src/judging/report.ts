@@ -1,12 +1,12 @@
-// The evaluation of a model on labelled rows, as plain data. A trivial guess stands beside it for comparison.
+// The evaluation of a model on labelled rows, as plain data, with a trivial baseline for comparison.
 import type { LossReport } from './losses.ts';
 
-/** Rows of class `from` that were predicted as class `to`: numbers of classes. */
+/** Number of rows of class `from` that were predicted as class `to`. Both are class indices. */
 export type Mistake = { readonly from: number; readonly to: number; readonly rows: number };
 
 export type OneClass = {
   readonly label: string;
-  /** Rows that belong to this class, and rows that are predicted as it. */
+  /** `rows`: rows that belong to this class. `said`: rows predicted as this class. `right`: rows that are both. */
   readonly rows: number;
   readonly said: number;
   readonly right: number;
@@ -48,7 +48,7 @@ export type ClassReport = {
   readonly brier?: number;
 };
 
-/** Rows whose numbers lie between two limits, and the errors of their predictions. */
+/** The rows whose true values lie between `from` and `to`, and the errors of their predictions. */
 export type Decile = {
   readonly from: number;
   readonly to: number;
@@ -81,13 +81,13 @@ export type NumberReport = {
     readonly rmse: number;
     readonly meanAbsoluteError: number;
   };
-  /** Loss that the model was trained by, if that is not the squared error. */
+  /** The loss that the model was trained with, unless it is the squared error. */
   readonly loss?: LossReport;
   /** Intervals around the predictions, if the model has them. */
   readonly interval?: IntervalReport;
   /** The numbers are dates, in days since 1970. */
   readonly dated?: true;
-  /** Tenths of the rows, in the order of their numbers. */
+  /** Deciles of the true values, ascending. */
   readonly deciles: readonly Decile[];
 };
 

@@ -6,9 +6,9 @@ import { createPrng, type Prng } from '../base/prng.ts';
 /** Facts about the rows besides their columns. */
 export type RowFacts = {
   readonly rows: number;
-  /** Repeating labels are spread evenly over all parts. */
+  /** If the labels are classes, splits are stratified by them. */
   readonly labels?: ArrayLike<unknown> | undefined;
-  /** Number of each row's group, from 0. */
+  /** Group index of each row, from 0. */
   readonly groups?: Int32Array | undefined;
   readonly times?: ArrayLike<number> | undefined;
 };
@@ -23,7 +23,7 @@ export function factsOf({ labels, groups, times }: RowFacts, some: Int32Array): 
   };
 }
 
-/** Numbers of rows, ascending. */
+/** Row indices, ascending. */
 export type Split = { readonly train: Int32Array; readonly held: Int32Array };
 
 type Cut = { readonly folds: number; readonly seed: number };
@@ -40,7 +40,7 @@ const areClasses = (labels: ArrayLike<unknown>) =>
 
 /** The rows in random order. */
 function drawn(rows: number, prng: Prng): Int32Array {
-  // Words of 64 bits sort without a function and without objects: a row, and above it its random key.
+  // Packs each row with a random key in the high 32 bits. Such 64-bit words sort without a comparator or objects.
   const words = new Uint32Array(2 * rows);
   for (let row = 0; row < rows; row++) {
     words[2 * row] = row;
@@ -52,7 +52,7 @@ function drawn(rows: number, prng: Prng): Int32Array {
   return order;
 }
 
-/** The rows in random order, each class together, so that neighbours go into different parts. */
+/** The rows grouped by class, shuffled within each. Dealing them out in turn gives stratified folds. */
 function shuffled({ rows, labels }: RowFacts, prng: Prng): Int32Array {
   const order = drawn(rows, prng);
   if (labels === undefined || !areClasses(labels)) return order;
@@ -68,8 +68,8 @@ function shuffled({ rows, labels }: RowFacts, prng: Prng): Int32Array {
 }
 
 /**
- * The fold of each group: the largest first, each into the fold with the fewest rows for its size. `first`: size of
- * the first fold, where each other one has size 1.
+ * Assigns groups to folds, largest group first, each to the fold that is least full. Returns the fold of each row.
+ * `first`: the size of the first fold relative to the others.
  */
 function foldsOfGroups(groups: Int32Array, { folds, seed }: Cut, first = 1): Int32Array {
   const sizes = new Map<number, number>();
@@ -104,16 +104,18 @@ function rowsWhere(rows: number, holds: (row: number) => boolean): Int32Array {
   return found.slice(0, count);
 }
 
-/** Holds one fold back, and trains on the others. */
+/** Holds out one fold, and trains on the others. */
 const splitAt = (fold: Int32Array, own: number): Split => ({
   train: rowsWhere(fold.length, (row) => fold[row] !== own),
   held: rowsWhere(fold.length, (row) => fold[row] === own),
 });
 
-/** Number of parts of the groups with rows before and after the split time: one part is tested, the others train. */
+/**
+ * Groups with rows on both sides of the split time are divided into this many parts: one to test, the rest to train.
+ */
 const groupParts = 3;
 
-/** Trains on the rows up to a time, and tests on those after it, up to the next time. */
+/** Trains on the rows up to time `after`, and tests on the later rows up to `until`. */
 function splitByTime(
   { rows, times = [], groups = new Int32Array(0) }: RowFacts,
   { after, until, part, seed }: { after: number; until: number; part: number; seed: number },
@@ -138,7 +140,7 @@ function splitByTime(
   throw new SystemError('ERR_CONFIG', `${rule}, got ${new Set(Array.from(times)).size}`);
 }
 
-/** Times at which the rows are cut, from the first to the last one. */
+/** The quantiles of the rows' times at `shares`. */
 function timeAt({ times = [] }: RowFacts, shares: readonly number[]): number[] {
   const sorted = Float64Array.from(times)
     .filter((time) => !Number.isNaN(time))
@@ -147,8 +149,8 @@ function timeAt({ times = [] }: RowFacts, shares: readonly number[]): number[] {
 }
 
 /**
- * Cross-validation: every row is tested once, by a model of the others. With times, each part is tested by a model
- * of the earlier ones, and the first is only trained on. @throws ERR_CONFIG
+ * Cross-validation: every row is tested once, by a model trained on the other folds. With times, each part is tested by
+ * a model trained on the earlier parts, and the first part is never tested. @throws ERR_CONFIG
  */
 export function crossSplits(facts: RowFacts, cut: Cut): readonly Split[] {
   const { folds } = cut;
@@ -166,7 +168,7 @@ export function crossSplits(facts: RowFacts, cut: Cut): readonly Split[] {
   return Array.from({ length: folds }, (_, own) => splitAt(fold, own));
 }
 
-/** Holds a share of the rows back for testing; if rows have times, the last ones. @throws ERR_CONFIG */
+/** Holds out a share of the rows for testing; the latest ones if rows have times. @throws ERR_CONFIG */
 export function holdBack(
   facts: RowFacts,
   { share, seed }: { readonly share: number; readonly seed: number },

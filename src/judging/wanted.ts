@@ -3,27 +3,27 @@
 import { truthPairs } from '../base/truths.ts';
 import type { OperatingPoint } from './operating-point.ts';
 
-/** Pairs of labels for yes and no, besides the words that mean so in any column (truthPairs). */
+/** Pairs of labels for yes and no, in addition to `truthPairs`, which apply to any column. */
 const others = 'ja/nee waar/onwaar verdadeiro/falso j/n o/n s/n v/f w/f 1/0 1/-1';
 
 /** A label without its accents and capitals. */
 const plain = (label: string) =>
   label.normalize('NFKD').replace(/\p{M}/gu, '').trim().toLowerCase();
 
-/** True if a label answers yes, or is the alternative to no, in any language that dates are read in. */
+/** True if `label` means yes or `other` means no, in any of the languages supported for dates. */
 function isYes(label: string, other: string): boolean {
   const answers = [...truthPairs, ...others.split(' ').map((pair) => pair.split('/'))];
   return answers.some((pair) => {
     const [yes = '', no = ''] = pair.map(plain);
     if (label === yes && other === no) return true;
-    // A single letter or number means yes or no only beside its counterpart.
+    // A single letter or a number means yes or no only if its counterpart is the other label.
     return (label === yes || other === no) && /^\p{L}{2}/u.test(label === yes ? yes : no);
   });
 }
 
 /**
- * Number of the class of interest; −1 among more than two. If neither label means yes, it is the class with fewer
- * `rows`, and the second one in a tie.
+ * Index of the class of interest; −1 unless there are two classes. If neither label means yes, it is the class with
+ * fewer `rows`, or the second in a tie.
  */
 export function wantedClass(classes: readonly string[], rows: readonly number[] = []): number {
   if (classes.length !== 2) return -1;
@@ -33,7 +33,7 @@ export function wantedClass(classes: readonly string[], rows: readonly number[] 
   return (rows[0] ?? 0) < (rows[1] ?? 0) ? 0 : 1;
 }
 
-/** Number of the class of interest of a saved model, from its facts. Cards of earlier versions do not name the class. */
+/** Index of a saved model's class of interest, from its facts. Cards of earlier versions do not name the class. */
 export function wantedIn(facts: Readonly<Record<string, unknown>>): number {
   const {
     classes = [],

@@ -9,17 +9,17 @@ export const percent = (share: number | null) =>
   share === null ? '-' : `${(100 * share).toFixed(1)} %`;
 /** Formats 4000 as `4,000`. Intl would take 10 ms to load. */
 export const countText = (count: number) => String(count).replace(/\B(?=(\d{3})+$)/g, ',');
-/** Three significant digits, and more where numbers that differ by `step` have to look different: 42.013 next to 42.028. */
+/** Three significant digits, or more if needed to tell apart numbers that differ by `step`: 42.013 and 42.028. */
 export function short(value: number, step = Infinity): string {
   const places = Math.floor(Math.log10(Math.abs(value))) - Math.floor(Math.log10(step)) + 1;
   return String(Number(value.toPrecision(Math.min(15, Math.max(3, places)))));
 }
 
-/** A true number with so many digits that it looks different from other numbers of the same rows. */
+/** Formats a true value with enough digits to tell it from the other values of the report. */
 const trueText = (value: number, { guess, dated }: Pick<NumberReport, 'guess' | 'dated'>) =>
   dated ? dayText(value) : short(value, guess.rmse / 30 || Infinity);
 
-/** The true numbers of some rows: `18 to 18.4`. */
+/** The range of a decile's true values: `18 to 18.4`. */
 function rangeText({ from, to }: Decile, report: Pick<NumberReport, 'guess' | 'dated'>): string {
   const ends = from === to ? [from] : [from, to];
   return ends.map((end) => trueText(end, report)).join(' to ');
@@ -51,7 +51,7 @@ export function findsText(report: ClassReport): string | undefined {
   return `${found}; of ${countText(said)} that it calls ${name}, ${countText(right)} are.`;
 }
 
-/** The cost of a model's mistakes, beside that of always giving the cheaper answer. */
+/** The cost of a model's mistakes, compared with the cost of the cheaper constant answer. */
 export function costText(report: ClassReport, { missed, falseAlarm }: Costs): string | undefined {
   const wanted = report.classes.find(({ label }) => label === report.wanted);
   if (wanted === undefined) return undefined;
@@ -62,7 +62,7 @@ export function costText(report: ClassReport, { missed, falseAlarm }: Costs): st
   return `Its mistakes cost ${short(cost)}; ${guess} would cost ${short(Math.min(never, always))}.`;
 }
 
-/** Standard deviations by which chance hardly ever lowers a count of rows. */
+/** A count that is more than this many standard deviations too low is hardly ever due to chance. */
 const chanceDeviations = 4;
 
 /** The share of the rows that lies in the intervals of a model, as a sentence. */
@@ -78,10 +78,10 @@ export function intervalText({ interval, rows }: NumberReport): string | undefin
   return `Intervals for ${asked} % hold ${found}, ${short(meanWidth)} wide on average.${doubt}`;
 }
 
-/** Keeps a number together with its sign and its unit, for pages. */
+/** Joins a number to its sign and unit with non-breaking spaces, for pages. */
 export const unbroken = (text: string) => text.replace(/(?<=[±×]) | (?=%)/g, '\u00a0');
 
-/** How far a score may be off, in brackets. Records of earlier versions do not say. */
+/** A score's margin of error, in brackets. Empty for records of earlier versions, which have none. */
 const marginText = (margin: number | undefined, text: (margin: number) => string) =>
   margin === undefined ? '' : ` (± ${text(margin)})`;
 
@@ -130,7 +130,7 @@ export const scoresText = (report: ClassReport): string =>
 export const squaresText = ({ rmse, r2 }: NumberReport): string =>
   `Root mean squared error ${short(rmse)}${r2 === null ? '' : `, r2 ${r2.toFixed(3)}`}.`;
 
-/** Errors by the size of the true number: range, rows, mean error, and mean deviation to one side. */
+/** Table rows for each decile of the true values: range, rows, mean absolute error, and bias. */
 export const errorRows = (report: NumberReport): readonly (readonly string[])[] =>
   report.deciles.map((decile) => [
     rangeText(decile, report),

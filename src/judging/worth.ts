@@ -1,4 +1,4 @@
-// Compares models: the metric that decides, and its means over the parts that they were tested on.
+// Compares models: chooses the main metric, and averages it over the folds.
 import { lossWords } from './losses.ts';
 
 type Metrics = Readonly<Record<string, number>>;
@@ -23,28 +23,28 @@ const smaller = new Set([
 ]);
 const decisive = ['accuracy', ...losses, 'r2', 'inertia', 'loss'];
 
-/** The deciding metric if none was named. */
+/** The metric to compare by if the user named none. */
 export const decisiveOf = (metrics: Metrics): string =>
   decisive.find((name) => name in metrics) ?? '';
 
-/** The metric with its sign set so that larger is better, and nothing worse than none. */
+/** The metric, signed so that larger is better; −Infinity if it is missing. */
 export const worthOf = (metrics: Metrics, by: string): number =>
   by in metrics ? (smaller.has(by) ? -1 : 1) * metrics[by]! : -Infinity;
 
 export function meansOf(folds: readonly Metrics[]): Metrics {
-  // A fold that lacks one of two classes has no area under a curve.
+  // Keeps only metrics that all folds have: a fold that lacks one of two classes has no AUC.
   const [first = {}, ...others] = folds;
   const names = Object.keys(first).filter((name) => others.every((fold) => name in fold));
   const mean = (name: string) => folds.reduce((sum, fold) => sum + fold[name]!, 0) / folds.length;
   return Object.fromEntries(names.map((name) => [name, mean(name)]));
 }
 
-/** Metrics of a model on one fold after the other, and the numbers of rows that each was tested on. */
+/** A model's metrics on each fold, and the number of test rows in each. */
 type Evaluated = { readonly scores: readonly Metrics[]; readonly tested: readonly number[] };
 
 /**
- * Mean of a metric over the rows of the first `folds` folds that have it: one without a class has no area under a
- * curve.
+ * Row-weighted mean of `worthOf` over the first `folds` folds. Skips folds without the metric: a fold that lacks a
+ * class has no AUC.
  */
 export function meanWorth({ scores, tested }: Evaluated, by: string, folds = scores.length) {
   const known = scores.flatMap((metrics, i) => (i < folds && by in metrics ? [i] : []));
@@ -56,7 +56,7 @@ export function meanWorth({ scores, tested }: Evaluated, by: string, folds = sco
 /** Relative differences up to this one are rounding errors. */
 const rounding = 1e-9;
 
-/** The best entry; at a tie, the first. Entries are compared on the folds that both have: slow models may lack folds. */
+/** The best entry; the first in a tie. Compares on the folds that both entries have: slow models may lack some. */
 export function bestOf<T extends Evaluated>(entries: readonly T[], by: string): T {
   return entries.reduce((best, entry) => {
     const folds = Math.min(best.scores.length, entry.scores.length);

@@ -1,4 +1,4 @@
-// A timer of guardian and launcher: their machines ask to be told when a time is over.
+// A resettable timer, for the timeouts that the state machines of guardian and launcher request.
 
 /** Calls back once, the given time after it was last set. */
 export class Alarm {

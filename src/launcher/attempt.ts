@@ -34,13 +34,13 @@ export type Program = {
   readonly hostEntry: URL;
   /** Starts a host process on this machine, or returns one that was started ahead. */
   readonly startHost: () => ChildProcess;
-  /** The ssh command in words. */
+  /** The ssh command, split into arguments. */
   readonly ssh: readonly string[];
 };
 
 /**
- * Starts processes by their plans; the package is read once, if a process on another host needs it. @throws
- * ERR_CONFIG when the package for other hosts cannot be read
+ * Returns a function that starts a rank's process, locally or over ssh. The code for remote hosts is packed only once.
+ * @throws ERR_CONFIG if that code cannot be read
  */
 export function starterOf(plan: LaunchPlan, { hostEntry, startHost, ssh }: Program): Starter {
   const remote = [...plan.ranks, ...plan.spares].some((rank) => rank.ssh !== undefined);
@@ -74,7 +74,7 @@ export class Attempt {
     this.#listener = listener;
   }
 
-  /** Carries out an output of the machine that is about one host. */
+  /** Carries out an output of the state machine that concerns one host. */
   act(output: ForRank): void {
     const { rank } = output;
     const host = this.#processes[rank];
@@ -121,7 +121,7 @@ export class Attempt {
     host.send({ kind: 'job', job: this.#jobOf(plannedAs, host.cores(), port) });
   }
 
-  /** Sends every process a sign of life. */
+  /** Sends a heartbeat to every process. */
   beat(): void {
     for (const one of this.#processes) one.beat();
   }

@@ -5,15 +5,15 @@
 //            <------ ready             it listens
 //   job      ------>
 //            <------ event …           JobEvents, in order
-//            <------ alive             every limits.aliveMs, beside all other messages
-//            <------ folder            a folder that it is about to make, and will remove
+//            <------ alive             heartbeat, every limits.aliveMs
+//            <------ folder            a temporary folder that the host is about to create
 //   stop     ------>                   aborts the job; the host ends within limits.hostExitMs
-//            <------ ending            or, if asked for that, the job goes on to the end of its pass
+//            <------ ending            or, if `after` is set, the job finishes its pass
 //   keep     ------>                   asks for a checkpoint after the pass
-//   taken    ------>                   the reader of standard output has another piece of it
+//   taken    ------>                   a piece of output has been written to standard output
 //            <------ done | fault      exactly one, the last message; then the host exits
 //
-// The channel itself is the lifeline: a host whose channel closes has lost its guardian and exits.
+// If the channel closes, the host has lost its guardian and exits.
 import type { Fault } from '../base/errors.ts';
 import type { EarlyEnd } from '../base/signals.ts';
 import type { Job, JobDone, JobEvent } from '../jobs/job.ts';
@@ -22,7 +22,7 @@ export type ToHost =
   | { readonly kind: 'job'; readonly job: Job }
   | { readonly kind: 'keep' }
   | { readonly kind: 'taken' }
-  /** `after`: source of the request (see earlyEnds), if a training may end its pass and keep its model. */
+  /** `after`: who asked (see earlyEnds). If set, a training may finish its pass and keep its model. */
   | { readonly kind: 'stop'; readonly after?: EarlyEnd | undefined };
 
 export type FromHost =

@@ -4,7 +4,7 @@ import { earlyEnds, stopSignals } from '../base/signals.ts';
 import type { EarlyEnd, StopSignal, WarningSignal } from '../base/signals.ts';
 import type { JobDone } from '../jobs/job.ts';
 
-/** How a run ends: its exit code, and the reason if that is not a result. */
+/** How a run ends: its exit code, and the fault if it has no result. */
 export type Verdict = { readonly code: number; readonly fault?: Fault };
 
 export const verdictOf = (fault: Fault): Verdict => ({ code: exitCodeOf(fault.code), fault });
@@ -15,7 +15,7 @@ export function stoppedBy(name: StopSignal, where: string): Verdict {
   return { code: 128 + stopSignals[name], fault: { code: 'ERR_ABORTED', message } };
 }
 
-/** The last outputs of a machine. */
+/** The final outputs of a state machine: the failure, if any, and the exit. */
 export function lastOutputs({ code, fault }: Verdict) {
   const exit = { kind: 'exit', code } as const;
   return fault ? [{ kind: 'failure', fault, exitCode: code } as const, exit] : [exit];
@@ -27,7 +27,7 @@ export function endingText(by: EarlyEnd): string {
   return `${what}: the run ends after this pass, with the model that it has; a second signal ends it now`;
 }
 
-/** Message for a signal that schedulers send ahead of a time limit. */
+/** Message for a signal that batch schedulers send ahead of a time limit. */
 export function warnedText(name: WarningSignal, keepsStates: boolean): string {
   return asksForState(name, keepsStates)
     ? `${name}: the run saves its state after this pass, and goes on`
@@ -52,11 +52,11 @@ export function codeOfDone(done: JobDone): number {
 
 const notSaved = '; the model was not saved';
 
-/** End of a message when there is no result. `saved`: the folder that has the model without its scores. */
+/** The end of a message for a run without a result. `saved`: the folder with the unscored model, if any. */
 export const modelText = (saved: string | undefined) =>
   saved === undefined ? notSaved : `; the model is saved in ${saved}, without its scores`;
 
-/** For a run that has a result, the first line of the message that it would have had without one. */
+/** Turns the fault of a stop request into a remark, for a run that still finished its pass and has a result. */
 export function remarkOn({ code, message }: Fault) {
   const [first = ''] = message.split('\n');
   const said = `${first.replace(notSaved, '')}; the result is that of the end of its pass`;

@@ -1,20 +1,20 @@
-// `perpetuum train` under other launchers: the facts that torchrun, Open MPI, MPICH and Slurm's srun pass to the
-// processes that they start, read from a record of environment variables.
+// `perpetuum train` under other launchers: reads the environment variables that torchrun, Open MPI, MPICH and Slurm's
+// srun pass to their processes.
 //
 //   torchrun   RANK WORLD_SIZE LOCAL_WORLD_SIZE MASTER_ADDR MASTER_PORT TORCHELASTIC_RUN_ID
 //   Open MPI   OMPI_COMM_WORLD_RANK _SIZE _LOCAL_SIZE PMIX_NAMESPACE
 //   MPICH      PMI_RANK PMI_SIZE PMI_FD MPI_LOCALNRANKS
 //   Slurm      SLURM_PROCID SLURM_STEP_NUM_TASKS, in a step; PMI_FD with --mpi=pmi2
 //
-// Launchers start each other: mpirun starts its helpers by srun, and torchrun may run under either. Their variables
-// then stand side by side, and the nearest launcher counts. A run of one process is no run on several hosts.
+// Launchers can be nested: mpirun starts its helpers with srun, and torchrun may run under either. The variables of
+// both are then set, and the innermost launcher counts. A launch of one process is treated as an ordinary run.
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
 import { expandNodes } from './node-list.ts';
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 
-/** A place in a run, as a launcher tells it. */
+/** This process's place in a run, as the launcher's variables describe it. */
 export type EnvironmentPlace = {
   /** The launcher that set the variables. */
   readonly source: 'torchrun' | 'Open MPI' | 'MPICH' | 'Slurm';
@@ -24,9 +24,9 @@ export type EnvironmentPlace = {
   readonly master: { readonly host: string | undefined; readonly port: number | undefined };
   /** An identifier of this launch, if the launcher names one. */
   readonly launch: string | undefined;
-  /** The socket by which the launcher lets its processes meet (pmi.ts). */
+  /** File descriptor of the PMI socket, through which the launcher's processes find each other (pmi.ts). */
   readonly pmi: number | undefined;
-  /** The variable with the rank: a process that has it was started by this launcher, or by a compatible one. */
+  /** Name of the rank variable. A process that has it was started by this launcher, or by a compatible one. */
   readonly marker: string;
   /** This host's name, where the environment has it. */
   readonly host: string | undefined;
@@ -38,7 +38,7 @@ export type EnvironmentPlace = {
   readonly coresHere?: number | undefined;
 };
 
-/** Largest number of an ordinary step of Slurm; the batch script and other special steps have larger ones. */
+/** Largest id of an ordinary Slurm step. The batch script and other special steps have larger ids. */
 const stepIdMax = 4_294_967_000;
 
 function missing(source: string, what: string, next: string): SystemError {
@@ -62,7 +62,7 @@ function reader(variables: Variables, source: string) {
     const next = 'unset the others, or give --host-rank, --world-size and --master';
     throw missing(source, `${name} is missing`, next);
   };
-  /** Rank and size; undefined for a run of one. */
+  /** Rank and size; undefined if the size is 1. */
   const place = (rankName: string, sizeName: string) => {
     const size = need(sizeName, 1, limits.hostsMax);
     const rank = need(rankName, 0, size - 1);
@@ -87,7 +87,7 @@ function torchrun(variables: Variables): EnvironmentPlace | undefined {
     const what = `${host === undefined ? 'MASTER_ADDR' : 'MASTER_PORT'} is missing`;
     throw missing(source, what, 'set it to where rank 0 listens, the same for all ranks');
   }
-  // With an agent store, torchrun itself listens at the port of the master, so rank 0 takes the port beside it.
+  // With an agent store, torchrun itself listens on MASTER_PORT, so rank 0 takes the adjacent port.
   const taken = text('TORCHELASTIC_USE_AGENT_STORE') === 'True';
   const beside = port === 65535 ? port - 1 : port + 1;
   const run = text('TORCHELASTIC_RUN_ID');
@@ -113,7 +113,7 @@ function openMpi(variables: Variables): EnvironmentPlace | undefined {
   const { host, port } = masterOf(read);
   const job = read.text('SLURM_JOB_NODELIST');
   return {
-    // In a job of Slurm, rank 0 runs on its first host.
+    // In a Slurm job, rank 0 runs on the first host of the job.
     source,
     ...found,
     marker,
@@ -136,7 +136,7 @@ function mpich(variables: Variables): EnvironmentPlace | undefined {
     ...found,
     master: masterOf(read),
     marker: 'PMI_RANK',
-    // mpiexec names no launch; an inherited name belongs to another launch.
+    // mpiexec sets no launch id, so under mpiexec PMI_JOBID is inherited from another launch.
     launch: read.text('MPI_LOCALNRANKS') === undefined ? read.text('PMI_JOBID') : undefined,
     pmi: read.integer('PMI_FD', 0, 65535),
     // The name by which mpiexec reaches this host.
@@ -146,7 +146,7 @@ function mpich(variables: Variables): EnvironmentPlace | undefined {
   };
 }
 
-/** Tasks on this host, of `2(x3),1`: three hosts with two, then one with one. */
+/** Number of tasks on host `node`, from a list like `2(x3),1`: three hosts with two tasks, then one with one. */
 function slurmLocalSize(tasks: string | undefined, node: number): number {
   const counts = (tasks ?? '').split(',').flatMap((item) => {
     const [, count = '1', times = '1'] = /^(\d{1,4})(?:\(x(\d{1,4})\))?$/.exec(item) ?? [];
@@ -186,14 +186,14 @@ function slurm(variables: Variables): EnvironmentPlace | undefined {
   };
 }
 
-/** The nearest launcher above this process whose ranks have its variables. */
+/** The innermost launcher whose variables are set. */
 function nearestOf(variables: Variables): EnvironmentPlace['source'] | undefined {
   const text = (name: string) => (variables[name] ?? '').trim();
   const has = (name: string) => text(name) !== '';
-  // The batch script itself is no task of a step, even if it has the variables of one.
+  // The batch script is not a task of a step, even if it has a task's variables.
   const step = has('SLURM_STEP_ID') ? Number(text('SLURM_STEP_ID')) : Infinity;
   const isTask = has('SLURM_PROCID') && step <= stepIdMax;
-  // srun --mpi=pmi2 sets variables of MPICH's, too, but not the one that mpiexec always has.
+  // srun --mpi=pmi2 also sets MPICH's variables, but not MPI_LOCALNRANKS, which mpiexec always sets.
   const bySrun = isTask && has('PMI_JOBID') && !has('MPI_LOCALNRANKS');
   if (has('RANK') && has('WORLD_SIZE')) return 'torchrun';
   if (has('OMPI_COMM_WORLD_RANK') || has('OMPI_COMM_WORLD_SIZE')) return 'Open MPI';
@@ -209,8 +209,8 @@ export function startedBy(variables: Variables): string | undefined {
 const places = { torchrun, 'Open MPI': openMpi, MPICH: mpich, Slurm: slurm } as const;
 
 /**
- * This process's place in the run of another launcher; undefined without one, and in a run of one.
- * @throws ERR_CONFIG when a launcher is recognized and something that is needed is missing.
+ * This process's place in the run of another launcher; undefined without a launcher, or if the size is 1.
+ * @throws ERR_CONFIG if a launcher is recognised, but a required variable is missing
  */
 export function placeFromEnvironment(variables: Variables): EnvironmentPlace | undefined {
   const nearest = nearestOf(variables);

@@ -1,22 +1,22 @@
-// Forks host processes. It imports no other file of this library: the command line forks first of all, and loads
-// the rest of itself while the host starts.
+// Forks host processes. This file imports no other file of the library: the command line forks first, and loads its
+// remaining code while the host starts.
 import type { ChildProcess } from 'node:child_process';
 
 export const relaxedSimd = '--experimental-wasm-relaxed-simd';
 
-/** Debugging on purpose is recognised by its option. */
+/** True if the user started Node with the debugger on. */
 const debugs = process.execArgv.some((option) => option.startsWith('--inspect'));
 
 /**
- * Node's own options for a host process. Node 20 alone needs one for relaxed SIMD. The other keeps the debugger
- * closed: until this library listens for SIGUSR1, that signal would open it, but no machine has this address.
+ * Node options for a host process. Only Node 20 needs the flag for relaxed SIMD. SIGUSR1 would open the debugger until
+ * this library handles that signal; an address that no machine has prevents this.
  */
 export const hostFlags: readonly string[] = [
   ...(process.versions.node.startsWith('20.') ? [relaxedSimd] : []),
   ...(debugs ? [] : ['--inspect-port=0.0.0.1:9229']),
 ];
 
-/** The options of this process and of a host; a program given as text is not run again. */
+/** This process's Node options plus `hostFlags`. With --eval or --print only the flags, so the text is not rerun. */
 function nodeOptions(): string[] {
   const { execArgv } = process;
   const isText = execArgv.some((option) => /^(-p?e?|--eval|--print)(=|$)/.test(option));
@@ -30,12 +30,12 @@ export function forkHost(hostEntry: URL): ChildProcess {
   return fork(hostEntry, [], {
     execArgv: nodeOptions(),
     serialization: 'advanced',
-    // Standard input may be data. Standard output belongs to results: programs print to where messages go.
+    // Standard input may carry data. The host's output is piped to the messages: standard output is only for results.
     stdio: ['inherit', 'pipe', 'pipe', 'ipc'],
   });
 }
 
-/** Host processes that are started ahead, before it is known whether there is a job for them. */
+/** Host processes that are started early, before it is known whether there is a job for them. */
 export type HostsAhead = {
   /** The next process that was started ahead; if it has ended, a new one. */
   readonly take: () => ChildProcess;
@@ -45,7 +45,7 @@ export type HostsAhead = {
 
 export function forkAhead(fork: () => ChildProcess, count = 1): HostsAhead {
   const waiting = Array.from({ length: count }, fork);
-  // A process that cannot be started is not used, and the next one reports the reason.
+  // Ignores errors here: a process that failed to start is not used, and its replacement reports the reason.
   for (const host of waiting) host.on('error', () => undefined);
   return {
     take() {

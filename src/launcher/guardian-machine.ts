@@ -1,5 +1,5 @@
-// The guardian's decisions, as a pure machine: when to stop and kill the host, its messages, and the exit code.
-// Processes, timers and the terminal are guardian.ts.
+// The guardian's decisions, as a pure state machine: when to stop or kill the host, what to print, and the exit code.
+// guardian.ts handles the processes, timers and terminal.
 //
 //                     ready             done | fault
 //     starting ─────────▶ working ───────────────────▶ closing ── hostExit ──▶ ended
@@ -8,12 +8,11 @@
 //                                                    ending ▼ │ done, a second signal
 //                                                         ending   the host ends its pass
 //
-// SIGTERM, SIGHUP and the deadline leave a training its pass, if the host has a result then. Ctrl-C does not wait.
+// SIGTERM, SIGHUP and the deadline let a training finish its pass, if that gives a result. Ctrl-C does not wait.
 //
-// Once there is a verdict, only a `done` that was already under way changes it: its work is
-// complete. `exit` is answered to hostExit alone, so no host outlives the guardian; the one
-// exception is a host that even SIGKILL does not end within the grace (a process stuck in the
-// kernel).
+// Once there is a verdict, only a `done` that was already under way can change it, because its work is complete. `exit`
+// is output only after hostExit, so no host outlives the guardian. The exception is a host that survives SIGKILL for
+// the whole grace period (a process stuck in the OS kernel).
 import { assert } from '../base/assert.ts';
 import type { Fault } from '../base/errors.ts';
 import { brokenPipeCode, stopSignals } from '../base/signals.ts';
@@ -43,7 +42,7 @@ import { bytesText, valuesText } from '../base/format.ts';
 
 export type GuardianInput =
   | { readonly kind: 'message'; readonly message: FromHost }
-  /** The host process is gone, or was never there. */
+  /** The host process has ended, or failed to start. */
   | ({ readonly kind: 'hostExit' } & RankEnd)
   | { readonly kind: 'graceOver' }
   /** The job cannot begin: the other hosts of its run were not found. */
@@ -52,13 +51,13 @@ export type GuardianInput =
 
 export type GuardianOutput =
   | { readonly kind: 'sendJob' }
-  /** `after`: source of the request, if a training may end its pass. */
+  /** `after`: who asked. If set, a training may finish its pass. */
   | { readonly kind: 'sendStop'; readonly after?: EarlyEnd }
   /** Ask for a checkpoint after the pass. */
   | { readonly kind: 'sendKeep' }
   /** SIGKILL to the host. */
   | { readonly kind: 'kill' }
-  /** Send `graceOver` after `ms` (limits.killGraceMs) from now; replaces an earlier grace. */
+  /** Send `graceOver` in `ms` (default: limits.killGraceMs). Replaces an earlier grace period. */
   | { readonly kind: 'startGrace'; readonly ms?: number }
   | { readonly kind: 'endGrace' }
   | Report
@@ -70,7 +69,7 @@ export type GuardianConfig = {
   readonly silentTicksMax: number;
   /** The job's present activity: training, predicting, evaluating. */
   readonly activity: string;
-  /** The job saves its state while it lasts. */
+  /** The job writes checkpoints. */
   readonly keepsStates: boolean;
   /** The job runs a user's module: its faults are reported as that program's. */
   readonly ownProgram: boolean;
@@ -93,7 +92,7 @@ export class GuardianMachine {
   #silentTicks = 0;
   #progress: Progress | undefined;
   #loading: Loading | undefined;
-  /** Folder with the model of a run that was asked to end, while it still computes scores. */
+  /** The folder where a run that was asked to end has saved its model, before scoring it. */
   #saved: string | undefined;
 
   constructor(config: GuardianConfig) {
@@ -112,7 +111,7 @@ export class GuardianMachine {
       case 'signal':
         return this.#onSignal(input.name);
       case 'deadline':
-        // The host finishes its pass, because of an earlier request; the deadline limits the time for that.
+        // The host is already finishing its pass after an earlier request. The deadline limits the time for that.
         if (this.#phase === 'ending') return [{ kind: 'startGrace', ms: limits.lastPassMs }];
         return this.#stop(this.#deadlineVerdict(), 'deadline');
       case 'warned':
@@ -122,7 +121,7 @@ export class GuardianMachine {
       case 'refused':
         return this.#stop(verdictOf(input.fault));
       case 'outputClosed':
-        // Ends as if killed by SIGPIPE, like every other program before `head`.
+        // Exits as if killed by SIGPIPE, like any other program that is piped into `head`.
         return this.#stop({ code: brokenPipeCode });
       case 'graceOver':
         if (this.#phase === 'ending') return this.#stop(this.#lateVerdict());
@@ -173,7 +172,7 @@ export class GuardianMachine {
     if (event.kind === 'load') this.#loading = event;
     if (event.kind === 'finished') return [];
     if (event.kind === 'saved') return this.#onSaved(event.out);
-    // Other messages of a stopping job are of no use, but a warning or a log line may have the reason.
+    // While the job stops, only warnings and log lines are shown: they may explain why.
     const said = event.kind === 'warning' || event.kind === 'log';
     if (this.#phase === 'closing' && !said) return [];
     return [{ kind: 'show', event }];
@@ -214,14 +213,14 @@ export class GuardianMachine {
     this.#silentTicks += 1;
     if (this.#phase === 'closing' || this.#silentTicks < this.#config.silentTicksMax) return [];
     const what = `the host process has not answered for ${this.#silentTicks} s ${this.#where()}`;
-    // Node.js waits for ever for threads of its own that the system refuses.
+    // Node.js hangs at startup if the system refuses to create its internal threads.
     const remedy = this.#phase === 'starting' ? `\n${threadsRemedy}` : '';
     const message = `${what}; it was killed${remedy}`;
     this.#verdict = verdictOf({ code: 'ERR_TIMEOUT', message });
     return this.#kill();
   }
 
-  /** Asks the host to stop, with the verdict that this run then has; `after` its pass, if possible. */
+  /** Sets the verdict and asks the host to stop. With `after`, the host may finish its pass first. */
   #stop(verdict: Verdict, after?: EarlyEnd): readonly GuardianOutput[] {
     if (this.#phase === 'closing') return [];
     this.#verdict = verdict;
@@ -246,7 +245,7 @@ export class GuardianMachine {
     return lastOutputs(this.#verdict);
   }
 
-  /** The verdict on a run that was asked to end, and did not in time. */
+  /** The verdict on a run that was asked to end, but did not end in time. */
   #lateVerdict(): Verdict {
     const by = this.#after;
     const isSignal = by !== undefined && by !== 'deadline' && this.#saved !== undefined;

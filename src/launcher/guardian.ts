@@ -1,6 +1,6 @@
-// The guardian: owns the terminal, the deadline and the exit code of a job that another process does: a thread that
-// runs out of heap can abort its whole process, and the user still has to learn the reason. This file decides
-// nothing: every event is an input of the machine (guardian-machine.ts), whose outputs are carried out below.
+// The guardian owns the terminal, the deadline and the exit code of a job that runs in another process. A thread that
+// runs out of heap can abort that whole process, and the user must still learn why. This file decides nothing: it feeds
+// every event to the state machine (guardian-machine.ts), and carries out the outputs.
 //
 //   terminal, timers ──▶ guardian ──▶ machine
 //                           │ ▲
@@ -36,7 +36,7 @@ export type GuardianOptions = {
   readonly watcher?: Watcher | undefined;
   /** Starts the host process, or returns one that was started ahead and still runs. */
   readonly startHost: () => HostProcess;
-  /** Streams of the guardian: `out` closes when its reader ends, `err` slows the host's own output down. */
+  /** The guardian's streams. `out` closes when its reader ends. `err` applies backpressure to the host's output. */
   readonly streams: { readonly out: NodeJS.WriteStream; readonly err: NodeJS.WriteStream };
   readonly spread?: Audience['spread'];
 };
@@ -85,7 +85,7 @@ export function guard(options: GuardianOptions): Promise<number> {
   const head = party ? headOf(party.told.rank, party.host) : () => '';
   const machine = machineOf(options);
   const informant = new Informant(options.watcher, rank);
-  // All hosts have the result and report progress: only the reports of rank 0 are shown.
+  // All hosts report progress and the result, but only rank 0's reports are shown.
   const audience = { informant, renderer, job, speaks: rank === 0, head, spread };
   return new Promise((resolve) => {
     const child = options.startHost();

@@ -1,5 +1,5 @@
-// The host's side of the channel: runs the one job that the guardian sends and reports its end. actors/host.ts is
-// the process around it; tests run other jobs with it.
+// The host's side of the channel: runs the one job that the guardian sends, and reports how it ends. The entry point is
+// actors/host.ts. Tests use it with other jobs.
 import { rmSync } from 'node:fs';
 import { AssertionError } from '../base/assert.ts';
 import { SystemError, toFault, type ErrorCode } from '../base/errors.ts';
@@ -16,30 +16,30 @@ export type HostEnvironment = {
   /** Ends the process and every thread in it, at once. */
   readonly exit: (code: number) => void;
   readonly runJob: (job: Job, hooks: JobHooks) => Promise<JobDone>;
-  /** Folder into which the code was unpacked, behind ssh: the host removes it when the relay is gone. */
+  /** Over ssh: the folder that the code was unpacked into. The host removes it when the relay is gone. */
   readonly folder: string | undefined;
 };
 
-/** Interval of progress reports while loading; more would only fill the channel. */
+/** Minimum interval between progress reports while loading, so that they do not flood the channel. */
 const loadEveryMs = 50;
 /** Predictions travel in pieces of about this size, not line by line. */
 const outputCharacters = 64 * 1024;
 
 function senderTo(channel: HostEnvironment['channel']) {
   return (message: FromHost, then?: () => void): void => {
-    // A channel that closes during a message is the guardian's end: 'disconnect' handles it.
+    // Send errors are ignored: they mean that the guardian has ended, which 'disconnect' handles.
     if (channel.connected) channel.send?.(message, () => then?.());
     else then?.();
   };
 }
 
-/** Forwards a job's events: thins out `load`, gathers `output` and bounds it, keeps the order. */
+/** Forwards a job's events in order. Throttles `load`, and batches `output` with backpressure. */
 class EventSender {
   readonly #send: (message: FromHost) => void;
   #loadAtMs = -Infinity;
   #output: string[] = [];
   #characters = 0;
-  /** Number of pieces of output that the reader does not have yet. */
+  /** Number of output pieces that were sent, but not yet acknowledged. */
   #pieces = 0;
   #wake: () => void = () => undefined;
 
@@ -88,11 +88,11 @@ function isOurs(thrown: unknown): boolean {
   return thrown instanceof AssertionError && thrown.message.startsWith('invariant broken');
 }
 
-/** Code for errors that have no code: a user's program is at fault while it is trained, wherever they were thrown. */
+/** The code for errors without one. While a user's program is trained, they are all attributed to that program. */
 const codeOfOthers = (job: Job): ErrorCode =>
   job.command === 'train' && isProgramPath(job.model) ? 'ERR_PROGRAM' : 'ERR_INTERNAL';
 
-/** Requests of the guardian to the running job. They may come before the job can answer them. */
+/** The guardian's requests to the running job. They may arrive before the job can handle them. */
 class Requests {
   /** Until the job can end early, a request is refused without a reason. */
   #end: (by: EarlyEnd) => string | undefined = () => '';
@@ -122,7 +122,7 @@ class Requests {
   }
 }
 
-/** Ends this process when the guardian ends, as nothing else would. Returns false if the guardian is gone already. */
+/** Makes this process exit when the guardian ends. Returns false if the guardian is already gone. */
 function followGuardian({ channel, exit, folder }: Omit<HostEnvironment, 'runJob'>): boolean {
   const lost = () => {
     if (folder !== undefined) rmSync(folder, { recursive: true, force: true });
@@ -151,7 +151,7 @@ export function serveGuardian({ channel, exit, runJob, folder }: HostEnvironment
     end({ kind: 'fault', fault }, 1);
   };
   const requests = new Requests();
-  /** Asks the job to continue to a result of its present state; returns whether it does. */
+  /** Asks the job to finish early with its current state. Returns whether it agrees. */
   const endsAfter = (by: EarlyEnd): boolean => {
     const why = requests.end(by);
     if (why === undefined) send({ kind: 'ending' });
@@ -177,12 +177,12 @@ export function serveGuardian({ channel, exit, runJob, folder }: HostEnvironment
   let isFinished = false;
   const stop = () => {
     abort.abort();
-    // A job that stops waits for no reader.
+    // A stopping job does not wait for its output to be read.
     events.taken(Infinity);
     const never = new SystemError('ERR_ABORTED', 'the job was stopped before it began');
     if (!started) fail(never);
-    // The job gets time to end its threads; then the process ends with the remaining ones. A job that only saves its
-    // result goes on, unless the guardian kills it.
+    // The job gets time to end its threads; then the process exits anyway. A job that is only saving its result
+    // continues, unless the guardian kills it.
     else setTimeout(() => isFinished || exit(1), limits.hostExitMs);
   };
   channel.on('message', (message: ToHost) => {

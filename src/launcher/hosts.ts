@@ -1,5 +1,5 @@
-// The hosts of a run as the user names them: `-H a:2,b:2`, or a file with one host a line, also one
-// that was written for another launcher:
+// Parses the hosts of a run: `-H a:2,b:2`, or a host file with one host per line. Files written for other launchers
+// work, too:
 //
 //   a slots=2 max_slots=4      Open MPI, DeepSpeed: two worker threads
 //   a:2                        MPICH: the same
@@ -23,12 +23,12 @@ export function addressOf({ name }: HostSpec): string {
   return name.slice(name.lastIndexOf('@') + 1);
 }
 
-// Names that ssh cannot take for an option, nor a shell for more than a word.
+// Only names that ssh cannot mistake for an option, and that a shell reads as a single word.
 const namePattern = /^(?:[A-Za-z0-9_][\w.-]*@)?[A-Za-z0-9_:][\w.:-]*$/;
 
 const nextStep = 'write hosts as `name slots=N`, one a line; # begins a comment';
 
-/** Largest number of slots in a file. Slots of other launchers are processes: more than a host may have threads. */
+/** Maximum slots in a file. Other launchers count processes as slots, so this may exceed a host's thread limit. */
 const slotsMax = 9999;
 
 function slotsOf(text: string): number | undefined {
@@ -44,7 +44,7 @@ function checkNumber(hosts: readonly HostSpec[], from: string): readonly HostSpe
   throw new SystemError('ERR_CONFIG', `${rule}\n${nextStep}`);
 }
 
-/** `a:2,b:2`; an IPv6 address stands in brackets. @throws ERR_CONFIG */
+/** Parses `a:2,b:2`. An IPv6 address is written in brackets. @throws ERR_CONFIG */
 export function parseHostList(text: string): readonly HostSpec[] {
   const hosts = text.split(',').map((item): HostSpec => {
     const [, bracketed, plain, slotsText] =
@@ -69,7 +69,7 @@ function refuse(word: Word, wrong: string): SystemError {
   return new SystemError('ERR_CONFIG', `${word.at}: ${wrong}, found "${word.text}"\n${nextStep}`);
 }
 
-/** A name, or `name:slots`. An address of IPv6 has more colons. */
+/** Parses `name` or `name:slots`. A word with more colons is an IPv6 address. */
 function nameOf(word: Word): { readonly name: string; readonly slots?: number } {
   const [, short, count] = /^([^:]+):([^:]*)$/.exec(word.text) ?? [];
   const name = short ?? word.text;
@@ -84,7 +84,7 @@ function plainLine([first, ...settings]: readonly [Word, ...Word[]]): HostSpec {
   const { name, slots } = nameOf(first);
   const values = new Map(slots === undefined ? [] : [['slots', slots]]);
   for (const word of settings) {
-    // max_slots limits the processes of Open MPI on a host. It has no effect here: a run has one process there.
+    // max_slots limits Open MPI's processes on a host. It is ignored here: each host is one process.
     const [, key = '', value = ''] = /^(slots|max[_-]slots)=(.*)$/.exec(word.text) ?? [];
     if (key === '') throw refuse(word, 'after the name stands slots=N or nothing');
     if (values.has(key)) throw refuse(word, `${key} must be given once`);
@@ -103,7 +103,7 @@ function bosenLine(id: Word, name: Word, port: Word): BosenLine {
   return { id: Number(id.text), at: id.at, host: { name: name.text, port: number } };
 }
 
-/** In order of their ids, which need not follow each other. */
+/** The hosts sorted by id. The ids need not be consecutive. */
 function bosenHosts(lines: readonly BosenLine[]): readonly HostSpec[] {
   const sorted = [...lines].sort((a, b) => a.id - b.id);
   sorted.forEach(({ id, at }, i) => {
@@ -111,7 +111,7 @@ function bosenHosts(lines: readonly BosenLine[]): readonly HostSpec[] {
     const wrong = `${at}: every id must occur once, found "${id}" again`;
     throw new SystemError('ERR_CONFIG', `${wrong}\nnumber the hosts 0, 1, 2, …`);
   });
-  // Up to version 0.93, id 0 was a name server beside host 1; hosts were 1, 1000, 2000, …
+  // Up to Bösen 0.93, id 0 was a name server on the machine of host 1, and hosts had the ids 1, 1000, 2000, …
   const withNameServer = sorted[0]?.id === 0 && sorted.some(({ id }) => id >= 1000);
   return sorted.slice(withNameServer ? 1 : 0).map(({ host }) => host);
 }

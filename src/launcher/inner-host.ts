@@ -1,5 +1,5 @@
-// A host inside the guardian's own process: a small job takes less time than a second process needs to start. Both
-// exchange the messages of channel.ts, as between processes.
+// A host inside the guardian's own process, for small jobs that take less time than starting a process. Host and
+// guardian exchange the same messages (channel.ts) as between processes.
 import type { ChildProcess } from 'node:child_process';
 import { EventEmitter } from 'node:events';
 import type { FromHost, ToHost } from './channel.ts';
@@ -47,7 +47,7 @@ export function startInnerHost(serve: Serve): HostProcess {
     'connected',
     { get: () => connected },
   );
-  // An error before the host serves counts as a failed start.
+  // An error before the host has installed its handler counts as a failed start.
   const fail = (error: unknown) => {
     if (!host.emit('uncaughtException', error)) guardian.emit('error', error);
   };

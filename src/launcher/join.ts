@@ -1,5 +1,5 @@
-// Lets `perpetuum train` join, as one rank, a run that another program starts: by its own options, or by the
-// environment of a launcher. If neither has the address of rank 0, the ranks meet (meeting.ts).
+// Lets `perpetuum train` join, as one rank, a run that another program starts. The rank comes from the options or from
+// a launcher's environment. If neither gives the address of rank 0, the ranks find it through meeting.ts.
 import { createHmac } from 'node:crypto';
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
@@ -28,7 +28,7 @@ export type Told = Pick<
   EnvironmentPlace,
   'rank' | 'size' | 'localSize' | 'cores' | 'coresHere' | 'host'
 > & {
-  /** Source of these facts, in words. */
+  /** Where these facts come from, for messages. */
   readonly source: string;
 };
 
@@ -41,9 +41,9 @@ export type Joined = {
   readonly launcher: LauncherProcess | undefined;
   /** The place of this rank, as soon as it is known. @throws ERR_PEER_LOST, ERR_CONFIG */
   place(): Promise<ClusterPlace>;
-  /** Rank 0 listens at this port: the others may have to be told. @throws ERR_PEER_LOST */
+  /** Tells the other ranks, if needed, the port that rank 0 listens on. @throws ERR_PEER_LOST */
   announce(port: number): Promise<void>;
-  /** All have joined, or the run is over. */
+  /** Ends the meeting, once all ranks have joined or the run is over. */
   close(): void;
 };
 
@@ -82,7 +82,7 @@ function explicitWay({ rank, size, master }: JoinOptions): { told: Told; way: Wa
 
 const derivedPorts = { from: 15_000, count: 15_000 };
 
-/** Derives a port from a text, by FNV-1a of its characters, below the ports that systems assign to clients. */
+/** Derives a port from the FNV-1a hash of a text. The port is below the ephemeral range. */
 function portOf(text: string): number {
   let hash = 0x811c9dc5;
   for (const character of text) {
@@ -92,11 +92,10 @@ function portOf(text: string): number {
 }
 
 /**
- * The way in which the ranks of a launcher's run meet. If all are on one machine, they meet there. Ranks on several
- * machines meet by their launcher, or with a secret of the user's at an address that all know.
- *
- * `launcherId` tells the launcher's process from all others; undefined if the system does not reveal it. @throws
- * ERR_CONFIG when something is missing for any of these ways.
+ * Chooses how the ranks of a launcher's run find each other. On one machine they use a file. On several machines they
+ * use a known address with the user's secret, or the launcher's PMI.
+ * `launcherId` returns a unique id of the launcher's process; undefined if the system does not reveal it.
+ * @throws ERR_CONFIG if none of these ways is possible
  */
 export function wayOf(
   place: EnvironmentPlace,
@@ -130,7 +129,7 @@ function needsNone(source: string): string {
   return `${make}; or ${other}`;
 }
 
-/** The user's secret and the secret of the meeting are combined. */
+/** Combines the user's secret with the secret of the meeting. */
 function mix(found: Found, own: Uint8Array | undefined): Found {
   if (own === undefined) return found;
   const secret = new Uint8Array(createHmac('sha256', own).update(found.secret).digest());
@@ -138,8 +137,8 @@ function mix(found: Found, own: Uint8Array | undefined): Found {
 }
 
 /**
- * This process as a rank of a run, by its options before its environment; undefined when it is alone. @throws
- * ERR_CONFIG when something is missing, or when the connections between hosts would not be encrypted.
+ * This process as a rank of a run; undefined if it runs alone. Options take precedence over the environment.
+ * @throws ERR_CONFIG if a setting is missing, or if the connections between hosts would not be encrypted
  */
 export function joinRun(
   options: JoinOptions,
@@ -196,7 +195,7 @@ export function joinRun(
       const found = mix(await (rank === 0 ? meeting.begin() : meeting.find()), read?.secret);
       const { rankZero } = found;
       const bind = bindAddress(rankZero.host, rank === 0 ? rankZero.host : host);
-      // Traffic within this machine need not be encrypted; membership of the run is still proved.
+      // Traffic within this machine need not be encrypted, but ranks are still authenticated.
       return { ...common, ...found, bind, insecure: insecure || way.kind === 'here' };
     },
   };

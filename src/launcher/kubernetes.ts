@@ -3,10 +3,10 @@
 //
 //   pod 0 … N − 1    one host each; RANK, WORLD_SIZE, MASTER_ADDR and MASTER_PORT say which, as for torchrun
 //   Service          headless: gives pods names, by which they find rank 0
-//   Secret           what the hosts know and nobody else
+//   Secret           the shared secret that authenticates the hosts
 //   volume           data, models and checkpoints, at /data in every pod
 //
-// A host that is lost ends the others within seconds; then these pods start again, and go on from the checkpoint.
+// If a host is lost, the others exit within seconds. All pods then restart, and resume from the checkpoint.
 import { exitCodeOf } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
 import { earlyEnds } from '../base/signals.ts';
@@ -24,10 +24,10 @@ export type KubernetesOptions = {
   /** The unchanged arguments of the training. */
   readonly line: readonly string[];
   readonly secret: Uint8Array;
-  /** Threads and bytes of memory that the training's options set; default: one thread, and all memory of a host. */
+  /** The training's --threads and --memory. Default: one thread, and the most memory that a host can use. */
   readonly threads: number | undefined;
   readonly memory: number | undefined;
-  /** --join-timeout, of `launch` or the training; default: as long as pods may wait for machines. */
+  /** --join-timeout, from `launch` or the training. Default: `podsJoinMs`. */
   readonly joinTimeoutMs: number | undefined;
   /** A plain Job, for clusters without JobSets. */
   readonly isPlainJob: boolean;
@@ -35,13 +35,13 @@ export type KubernetesOptions = {
 
 const port = 29_511;
 const restartsMax = 20;
-/** The last pass, the scores, and a little time to end. */
+/** Time for the last pass, the scores, and a few seconds to exit. */
 const graceSeconds = (limits.lastPassMs + limits.lastScoresMs) / 1000 + 5;
-/** Pods of a run may wait for machines. */
+/** A long join timeout, because pods may have to wait for machines. */
 const podsJoinMs = 600_000;
-/** Exit codes of failures that would come again. A process that was killed has 1. */
+/** Exit codes of failures that a retry would repeat. A killed host process gives exit code 1. */
 const finalCodes = [2, 3, 5, 6, 7, 124];
-/** Exit codes of hosts that lost another one, or ended with one that was evicted. In ascending order, as the API wants. */
+/** Exit codes of hosts that lost a peer, or ended together with an evicted one. The API requires ascending order. */
 const lostCodes = [exitCodeOf('ERR_PEER_LOST'), earlyEnds.SIGTERM];
 /** A host's shared memory of 4 GiB, and Node. */
 const hostBytes = 5 * 2 ** 30;
@@ -64,7 +64,7 @@ function argumentsOf(options: KubernetesOptions): readonly string[] {
   const joining = ['--secret', `${secretMount}/secret`].concat(
     unlessGiven('--join-timeout', joinTimeoutMs / 1000),
   );
-  // Kubernetes replaces $(NAME), and makes one $ of two.
+  // Escapes $ as $$, because Kubernetes expands $(NAME).
   return line
     .map((word) => word.replaceAll('$', () => '$$'))
     .concat(unlessGiven('--threads', threads), hosts === 1 ? [] : joining);
@@ -104,7 +104,7 @@ function podOf(options: KubernetesOptions, master: string): Manifest {
   };
 }
 
-/** Only a pod that failed by itself counts as a failure: not an evicted pod, nor the pods that lost another one. */
+/** Only a pod that failed on its own counts as a failure: not an evicted pod, nor a pod that lost a peer. */
 function jobSpec(options: KubernetesOptions, master: string): Manifest {
   const { hosts } = options;
   const exits = (values: readonly number[]): Json => ({
@@ -182,7 +182,7 @@ export function manifestsOf(options: KubernetesOptions): readonly Manifest[] {
 
 const isPlain = (value: Json): value is string | number | boolean => typeof value !== 'object';
 
-/** Texts stand in quotes: none is taken for a number. */
+/** Strings are always quoted, so that none is parsed as a number. */
 function yamlLines(value: Json): readonly string[] {
   if (isPlain(value)) return [JSON.stringify(value)];
   if (Array.isArray(value)) {

@@ -1,13 +1,13 @@
-// The end of a process's output, for the message about its death.
+// Keeps the last output of a process, to explain why it died.
 import { addressSpaceRemedy } from '../base/address-space.ts';
 import type { ErrorCode } from '../base/errors.ts';
 import { limitRemedy } from '../base/system-limits.ts';
 
 const lastWordsCharacters = 4096;
 
-/** Node's message about a thread that the system refuses, which cannot be caught. */
+/** Node's uncatchable error when the system refuses to create a thread. */
 const refusal = /^Error: E(AGAIN|NOMEM|MFILE|NFILE)$|uv_thread_create/;
-/** Messages of V8 and Node about their end; the lines below them are frames. */
+/** Fatal error messages of V8 and Node. The lines after them are stack frames. */
 const telling = new RegExp(`^(FATAL ERROR|# Fatal )|${refusal.source}`);
 
 export class LastWords {
@@ -17,7 +17,7 @@ export class LastWords {
     this.#text = (this.#text + text).slice(-lastWordsCharacters);
   }
 
-  /** The few most informative lines: of a V8 abort the reason, not its 30 lines of native frames. */
+  /** The few most informative lines. For a V8 abort that is the reason, not its 30 lines of native frames. */
   lines(): readonly string[] {
     const lines = this.#text.split('\n').flatMap((line) => line.trim() || []);
     const fatal = lines.filter((line) => telling.test(line));
@@ -50,10 +50,10 @@ export function limitOn(end: SilentEnd): Extract<ErrorCode, 'ERR_LIMIT'> | undef
   return isLimit ? 'ERR_LIMIT' : undefined;
 }
 
-/** Signals of the system to a process that computes something impossible. */
+/** Signals that mean that the process crashed. */
 const crashes = ['SIGSEGV', 'SIGABRT', 'SIGBUS', 'SIGILL', 'SIGFPE', 'SIGTRAP'];
 
-/** True if the process itself is the cause of its end; otherwise somebody has killed it, or its machine is gone. */
+/** True if the process caused its own end; false if it was killed, or its machine is gone. */
 export function isOwnEnd(end: SilentEnd & { readonly how?: string }): boolean {
   if (end.how !== undefined) return false;
   const { code, signal } = end;

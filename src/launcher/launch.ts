@@ -1,6 +1,6 @@
-// The launcher: starts one host process per rank, here or by ssh, and owns terminal, deadline and exit code like
-// the guardian of a single one. This file decides nothing: every event is an input of the machine
-// (launcher-machine.ts), whose outputs are carried out below.
+// The launcher starts one host process per rank, locally or over ssh. Like the guardian of a single host, it owns the
+// terminal, the deadline and the exit code. This file decides nothing: it feeds every event to the state machine
+// (launcher-machine.ts), and carries out the outputs.
 //
 //   terminal, timers ──▶ launch ──▶ machine
 //                         │ ▲
@@ -35,16 +35,16 @@ export type LaunchOptions = Program & {
   readonly renderer: Renderer;
   readonly watcher?: Watcher | undefined;
   readonly streams: { readonly out: NodeJS.WriteStream; readonly err: NodeJS.WriteStream };
-  /** Undefined: a fresh one. */
+  /** If undefined, a new secret is generated. */
   readonly secret: Uint8Array | undefined;
   readonly insecure: boolean;
   readonly joinTimeoutMs: number;
-  /** Largest number of times that all hosts may begin again after one was lost. */
+  /** Maximum number of restarts after a lost host. */
   readonly restartsMax: number;
   readonly spread?: Audience['spread'];
 };
 
-/** The job of a later attempt: it goes on from the states of the attempt before. */
+/** The job for a restart: it resumes from the previous attempt's checkpoints, even with --fresh. */
 function again(job: TrainJob): TrainJob {
   const { checkpoint } = job;
   return checkpoint === undefined ? job : { ...job, checkpoint: { ...checkpoint, fresh: false } };
@@ -66,7 +66,7 @@ function machineOf({ plan, job, ownProgram, deadlineMs, restartsMax }: LaunchOpt
 /** Settings shared by all attempts. */
 function settingsOf(options: LaunchOptions): Settings {
   const { plan, secret, insecure, joinTimeoutMs, renderer } = options;
-  // Links within this machine need no encryption; processes prove that they belong to the run.
+  // Links within this machine need no encryption, but processes are still authenticated.
   const all = [...plan.ranks, ...plan.spares];
   const isHere = all.every(({ ssh }) => ssh === undefined) && isLoopback(plan.rankZeroHost);
   return {

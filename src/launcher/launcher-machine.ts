@@ -1,5 +1,5 @@
-// The launcher's decisions over N host processes, as a pure machine: when each gets its job, when to stop and kill
-// them, its messages, and the exit code. Processes and timers are launch.ts.
+// The launcher's decisions for N host processes, as a pure state machine: when each gets its job, when to stop or kill
+// them, what to print, and the exit code. launch.ts handles the processes and timers.
 //
 //              rank 0 listens                        done of rank 0, a cause, signal, deadline
 //   starting ─────────────────▶ working ─────────────────────────────────▶ closing ──▶ ended
@@ -10,11 +10,11 @@
 // All processes start at once. Rank 0 gets its job as soon as it is ready; the others get theirs when rank 0 has
 // reported its port, so no port is ever guessed.
 //
-// SIGTERM, SIGHUP and the deadline leave a training its pass: all hosts are asked, and the run goes on to its
-// result (ending) when they answer that they will have one.
+// SIGTERM, SIGHUP and the deadline let a training finish its pass. All hosts are asked. If they answer that they will
+// have a result, the run continues in the phase `ending`.
 //
-// A cause is a host's own fault, or a host that ended or fell silent without a message. Hosts that only lost
-// another one are a symptom: the machine waits for the cause for causeGrace.
+// A cause is a host's own fault, or a host that ended or fell silent without a message. A host that only lost a peer is
+// a symptom: the machine then waits up to limits.causeGraceMs for the cause.
 import { assert } from '../base/assert.ts';
 import type { Fault } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
@@ -44,7 +44,7 @@ import type { TerminalInput } from './terminal.ts';
 export type RankEnd = SilentEnd & {
   /** The reason why the process was never started. */
   readonly fault?: Fault;
-  /** A description of the event instead: `its connection was lost`. */
+  /** Replaces the description of the exit, e.g. `its connection was lost`. */
   readonly how?: string;
 };
 
@@ -52,7 +52,7 @@ export type LauncherInput =
   /** The first input. */
   | { readonly kind: 'begin' }
   | { readonly kind: 'message'; readonly rank: number; readonly message: FromHost }
-  /** The process is gone, or was never there. */
+  /** The process has ended, or failed to start. */
   | { readonly kind: 'exit'; readonly rank: number; readonly end: RankEnd }
   | { readonly kind: 'causeOver' }
   | { readonly kind: 'graceOver' }
@@ -62,14 +62,14 @@ export type LauncherOutput =
   | { readonly kind: 'start'; readonly rank: number }
   /** Send the host its job, with the port that rank 0 listens on. */
   | { readonly kind: 'sendJob'; readonly rank: number; readonly port: number }
-  /** `after`: source of the request, if a training may end its pass. */
+  /** `after`: who asked. If set, a training may finish its pass. */
   | { readonly kind: 'sendStop'; readonly rank: number; readonly after?: EarlyEnd }
   /** Ask for a checkpoint after the pass. */
   | { readonly kind: 'sendKeep'; readonly rank: number }
   | { readonly kind: 'kill'; readonly rank: number }
-  /** Ask `causeOver` after limits.causeGraceMs. */
+  /** Send `causeOver` after limits.causeGraceMs. */
   | { readonly kind: 'startCauseGrace' }
-  /** Send `graceOver` after `ms` (limits.killGraceMs) from now; replaces an earlier grace. */
+  /** Send `graceOver` in `ms` (default: limits.killGraceMs). Replaces an earlier grace period. */
   | { readonly kind: 'startGrace'; readonly ms?: number }
   | { readonly kind: 'endGrace' }
   | Report
@@ -86,20 +86,20 @@ export type LauncherConfig = Omit<GuardianConfig, 'activity'> & {
 
 type Rank = {
   readonly rank: number;
-  /** over: its last message has arrived; gone: its end, too. */
+  /** over: its last message has arrived. gone: its process has exited, too. */
   state: 'waiting' | 'starting' | 'ready' | 'working' | 'over' | 'gone';
   silentTicks: number;
   loading: boolean;
   clock: number | undefined;
 };
 
-/** A host that a run has lost without a request to end. */
+/** A host that was lost although the run was not asked to end. */
 export type Loss = {
-  /** Undefined where only a connection between two hosts is known to be lost. */
+  /** Undefined if all that is known is that a connection between two hosts was lost. */
   readonly rank: number | undefined;
-  /** The last clock that was heard of; undefined before the first one. */
+  /** The last reported clock; undefined before the first one. */
   readonly clock: number | undefined;
-  /** Set if the host never began: it could not be reached, or did not answer, like a machine that is switched off. */
+  /** Set if the host never started: it was unreachable, or silent like a machine that is switched off. */
   readonly away: 'refused' | 'silent' | undefined;
   /** True if the process itself is the cause: it would fail again on the same work. */
   readonly isOwn: boolean;
@@ -119,11 +119,11 @@ export class LauncherMachine {
   #port: number | undefined;
   #killed = false;
   #loss: Loss | undefined;
-  /** The run shall end for a reason outside: a signal, the deadline, or the end of its parent or its reader. */
+  /** The run must end for an external reason: a signal, the deadline, or the end of its parent or its reader. */
   #isUnwanted = false;
-  /** Folder with the model of a run that was asked to end, while it still computes scores. */
+  /** The folder where a run that was asked to end has saved its model, before scoring it. */
   #saved: string | undefined;
-  /** Rank 0 has all that the result needs, and saves the model without the other hosts. */
+  /** Rank 0 has the complete result, and can save the model without the other hosts. */
   #isFinished = false;
 
   constructor(config: LauncherConfig) {
@@ -214,7 +214,7 @@ export class LauncherMachine {
     }
   }
 
-  /** Gives the job to all hosts that can have it now. */
+  /** Sends the job to every host that is ready and whose port for rank 0 is known. */
   #deal(): Outputs {
     if (this.#phase !== 'starting' && this.#phase !== 'working') return [];
     const outputs: LauncherOutput[] = [];
@@ -263,7 +263,7 @@ export class LauncherMachine {
     return rank === 0 && this.#phase !== 'closing' ? [{ kind: 'show', rank, event }] : [];
   }
 
-  /** Rank 0 goes on to its result, even if it has been asked to stop since another host was lost. */
+  /** Rank 0 continues to its result, even if it was asked to stop because another host was lost. */
   #onFinished(): Outputs {
     this.#isFinished = true;
     if (this.#loss === undefined || this.#isUnwanted || this.#killed) return [];
@@ -349,7 +349,7 @@ export class LauncherMachine {
     return this.#stop(this.#bySignal(name), now ? undefined : name);
   }
 
-  /** If one host has a result at the end of its pass, all do: they run the same program. */
+  /** If one host will have a result at the end of its pass, all will: they run the same program. */
   #onEnding(): Outputs {
     if (this.#phase !== 'closing' || this.#killed || this.#asked === undefined) return [];
     // A host that is over has stopped, and the others cannot continue without it.
@@ -362,7 +362,7 @@ export class LauncherMachine {
     return [grace, { kind: 'warn', text: endingText(by) }];
   }
 
-  /** Requests from outside; a run that is already failing ends by its own failure. */
+  /** Handles an external request to stop. A run that is already failing keeps that failure as its verdict. */
   #stop(verdict: Verdict | undefined, after?: EarlyEnd): Outputs {
     if (this.#phase === 'closing') return [];
     const own = this.#symptom === undefined ? verdict : verdictOf(this.#symptom);
@@ -383,7 +383,7 @@ export class LauncherMachine {
     return [...stops, { kind: 'startGrace' }];
   }
 
-  /** The result does not need this host any more. */
+  /** True if the result does not depend on this host any more. */
   #isSpare({ rank }: Rank): boolean {
     return this.#isFinished && rank > 0;
   }
@@ -400,14 +400,14 @@ export class LauncherMachine {
   }
 
   #end(): Outputs {
-    // Without a verdict, all hosts ended before the time for the cause, or the last pass, was over.
+    // There is no verdict yet if all hosts ended while the machine waited for a cause, or for the last pass.
     this.#verdict ??= this.#symptom ? verdictOf(this.#symptom) : this.#asked?.verdict;
     assert(this.#verdict !== undefined, 'a run ends with a verdict');
     this.#phase = 'ended';
     return lastOutputs(this.#verdict);
   }
 
-  /** The clock of the run: hosts that only work for the scheduler of another one report none. */
+  /** The highest clock of any host. Hosts that only work for another host's scheduler report no clock. */
   get #clock(): number | undefined {
     const clocks = this.#ranks.flatMap(({ clock }) => clock ?? []);
     return clocks.length === 0 ? undefined : Math.max(...clocks);
@@ -425,7 +425,7 @@ export class LauncherMachine {
     return `rank ${rank} (${this.#config.hosts[rank]})`;
   }
 
-  /** The verdict on a run that was asked to end, and did not in time. */
+  /** The verdict on a run that was asked to end, but did not end in time. */
   #late(): Verdict {
     const by = this.#asked?.by;
     const isSignal = by !== undefined && by !== 'deadline' && this.#saved !== undefined;

@@ -1,14 +1,14 @@
-// The process that started the ranks of a run on this machine: mpirun, a helper of mpiexec, torchrun, a step of
-// Slurm. It distinguishes launches without names, and a rank ends when it is gone.
+// Finds the process that started the ranks of a run on this machine: mpirun, a helper of mpiexec, torchrun, or a Slurm
+// step. Its id tells apart launches that have no name. A rank ends when this process is gone.
 //
-//   mpirun ── sh ── npx ── perpetuum        the nearest process that does not know the rank itself
+//   mpirun ── sh ── npx ── perpetuum        the launcher is the nearest ancestor without the rank variable
 import { readSystem } from '../base/allowance.ts';
 
 export type LauncherProcess = {
   readonly pid: number;
   /** An identifier that no other process of this machine has, nor will have. */
   readonly id: string;
-  /** True if the launcher has bound the rank to cores: the rank and the launcher may use different cores. */
+  /** True if the launcher has pinned the rank to cores, which shows as different CPU affinities. */
   readonly binds: boolean;
   isRunning(): boolean;
 };
@@ -18,14 +18,14 @@ export type ProcessFiles = (pid: number, file: 'stat' | 'environ' | 'status') =>
 
 const kernelFiles: ProcessFiles = (pid, file) => readSystem(`/proc/${pid}/${file}`);
 
-/** Parent and start of a process: behind its name, which may have blanks and brackets in it. */
+/** Parent and start time from /proc/PID/stat. They follow the name, which may contain spaces and brackets. */
 function parseStat(text: string | undefined): { parent: number; started: string } | undefined {
   const words = text?.slice(text.lastIndexOf(')') + 2).split(' ');
   const [parent, started] = [Number(words?.[1]), words?.[19]];
   return started === undefined || !(parent >= 0) ? undefined : { parent, started };
 }
 
-/** The launcher of the process `own`, which has set the variable `marker`. Undefined if the system does not reveal it. */
+/** The launcher that set the variable `marker` for process `own`. Undefined if the system does not reveal it. */
 export function findLauncher(
   own: number,
   marker: string,

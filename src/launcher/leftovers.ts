@@ -1,4 +1,4 @@
-// Folders that a host process has reported: it removes them itself, unless it is killed.
+// Removes the temporary folders of a host process that was killed before it could remove them itself.
 import { rmSync } from 'node:fs';
 import type { FromHost } from './channel.ts';
 
@@ -15,7 +15,7 @@ export class Leftovers {
       try {
         rmSync(path, { recursive: true, force: true });
       } catch {
-        // The run has ended: its result matters, not a failure here.
+        // Ignored: a failed cleanup must not hide the result of the run.
       }
     }
     this.#folders.clear();

@@ -1,4 +1,4 @@
-// The head of a line from one of several hosts: time and host.
+// Prefixes output lines with the time and the host, in runs of several hosts.
 import { limits } from '../base/limits.ts';
 import type { JobEvent } from '../jobs/job.ts';
 
@@ -13,10 +13,10 @@ export function headOf(rank: number, host: string): () => string {
   };
 }
 
-/** True for events of one host alone; rank 0 reports the others for all. */
+/** True for events that are specific to one host. Rank 0 reports all other events for every host. */
 export const isOwn = ({ kind }: JobEvent): boolean => kind === 'warning' || kind === 'log';
 
-/** Puts a head before every line of a text that comes in pieces. */
+/** Prefixes every line of a text that arrives in chunks. */
 export class HeadedLines {
   readonly #head: () => string;
   #rest = '';
@@ -28,12 +28,12 @@ export class HeadedLines {
   push(text: string): string {
     const lines = (this.#rest + text).split('\n');
     this.#rest = lines.pop() ?? '';
-    // A line without end must not fill our memory.
+    // Breaks an endless line, so that it cannot fill the memory.
     if (this.#rest.length > limits.messageBytesMax) lines.push(this.#takeRest());
     return lines.map((line) => `${this.#head()}${line}\n`).join('');
   }
 
-  /** Returns the rest: a last line without an end. */
+  /** Returns the last, unterminated line, if any. */
   flush(): string {
     const rest = this.#takeRest();
     return rest === '' ? '' : `${this.#head()}${rest}\n`;

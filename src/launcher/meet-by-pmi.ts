@@ -1,5 +1,5 @@
-// A meeting of ranks by their launcher, on any number of machines. Their messages pass through the launcher's own
-// connections, which are not encrypted: the secret travels sealed.
+// Ranks find each other through their launcher's PMI, on any number of machines. The launcher's connections are not
+// encrypted, so the secret is encrypted for each rank.
 //
 //   everyone   put key-R: a public key of its own        barrier
 //   rank 0     put for-R: where it listens and the secret, sealed for rank R

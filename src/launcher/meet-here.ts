@@ -1,5 +1,5 @@
-// A meeting of ranks on one machine: rank 0 writes its port and a secret to a file, whose name the processes of its
-// launch know, and which other users cannot read.
+// Ranks on one machine find each other through a file, to which rank 0 writes its port and a secret. The file's name is
+// derived from the launch, and other users cannot read it.
 import { createHash } from 'node:crypto';
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,10 +10,10 @@ import type { Found, Meeting } from './meeting.ts';
 import { freshSecret } from './secret.ts';
 
 export type HereOptions = {
-  /** The same for all ranks of the launch, and for no other launch of this machine at the time. */
+  /** An id that all ranks of the launch share, and no other current launch on this machine has. */
   readonly launch: string;
   readonly timeoutMs: number;
-  /** Folder of the note; by default the system's folder for such files. */
+  /** Folder for the file. Default: the choice of `privateFolder`. */
   readonly directory?: string | undefined;
 };
 

@@ -16,6 +16,6 @@ export type Meeting = {
   announce(port: number): Promise<void>;
   /** For other ranks: waits for rank 0. @throws ERR_PEER_LOST when it is not there in time. */
   find(): Promise<Found>;
-  /** All have met, or the run is over. */
+  /** Call it once all ranks have met, or the run is over. */
   close(): void;
 };

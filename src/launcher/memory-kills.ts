@@ -1,8 +1,8 @@
-// Detects whether the system ended a process because memory ran out, the machine's or a container's. To its parent
-// that looks like any other SIGKILL; Linux counts them.
+// Detects whether a process was killed because the machine or container ran out of memory. To its parent that looks
+// like any other SIGKILL, but Linux counts such kills.
 import { foldersOf, readSystem, groupsRoot, type Read } from '../base/allowance.ts';
 
-/** Processes that were ended for memory: in the control group of this process or, where that has no count, anywhere. */
+/** The number of OOM kills in this process's cgroup or, if that has no counter, on the whole system. */
 function memoryKills(read: Read): number {
   const [, group = ''] = /^0::(.*)$/m.exec(read('/proc/self/cgroup') ?? '') ?? [];
   const events = foldersOf(groupsRoot, group).map((folder) => `${folder}/memory.events`);
@@ -13,7 +13,7 @@ function memoryKills(read: Read): number {
   return 0;
 }
 
-/** Called before a process starts. The returned function tells whether its end by `signal` was such a case. */
+/** Call it before a process starts. The returned function tells whether its end by `signal` was an OOM kill. */
 export function watchMemoryKills(read: Read = readSystem): (signal: string | null) => boolean {
   const before = memoryKills(read);
   return (signal) => signal === 'SIGKILL' && memoryKills(read) > before;

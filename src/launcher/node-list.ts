@@ -7,7 +7,7 @@ function refuse(list: string, rule: string): SystemError {
   return new SystemError('ERR_CONFIG', `node list "${list}": ${rule}\n${next}`);
 }
 
-/** Splits at commas that stand in no bracket. */
+/** Splits at the commas outside brackets. */
 function topLevel(list: string): readonly string[] {
   const items: string[] = [];
   let from = 0;
@@ -42,10 +42,10 @@ function rangesOf(inner: string, list: string): readonly string[] {
   });
 }
 
-/** All names, in order. @throws ERR_CONFIG for text that is no list */
+/** Expands a list to all its names, in order. @throws ERR_CONFIG for a malformed list */
 export function expandNodes(list: string): readonly string[] {
   const names = topLevel(list).flatMap((item) => {
-    // Text and brackets alternate: a[1-2]-b[3] is a, 1-2, -b, 3, and nothing.
+    // Text and ranges alternate: a[1-2]-b[3] splits into a, 1-2, -b, 3 and an empty string.
     const parts = item.split(/[[\]]/);
     let heads: readonly string[] = [''];
     parts.forEach((part, i) => {

@@ -10,7 +10,7 @@ export type RankPlan = {
   readonly host: string;
   /** Destination of ssh; undefined: this machine, without ssh. */
   readonly ssh: string | undefined;
-  /** Worker threads; undefined: the cores of its machine over the ranks on it. */
+  /** Worker threads. Default: the machine's cores divided by the ranks on it. */
   readonly threads: number | undefined;
   /** Ranks on the same machine, this one included. */
   readonly share: number;
@@ -18,7 +18,7 @@ export type RankPlan = {
 
 export type LaunchPlan = {
   readonly ranks: readonly RankPlan[];
-  /** Hosts that take the places of lost ones; their ranks follow those of `ranks`. */
+  /** Hosts that replace lost ones. They are numbered after `ranks`. */
   readonly spares: readonly RankPlan[];
   /** The name by which the others reach rank 0. */
   readonly rankZeroHost: string;
@@ -49,8 +49,8 @@ export function planLocal(size: number, { threads, port }: PlanOptions): LaunchP
 }
 
 /**
- * The hosts of a list. Those that are this machine, by name, need no ssh.
- * @throws ERR_CONFIG for hosts that cannot reach each other by the names given.
+ * Plans a launch on a list of hosts. A host with this machine's name needs no ssh.
+ * @throws ERR_CONFIG if the hosts cannot reach each other by the given names
  */
 export function planHosts(
   hosts: readonly HostSpec[],
@@ -98,7 +98,7 @@ export function planOf(plan: LaunchPlan, members: readonly number[]): LaunchPlan
   return { ...plan, ranks, rankZeroHost };
 }
 
-/** Threads of a rank on a machine with so many cores. */
+/** Number of threads for a rank on a machine with `cores` cores. */
 export function threadsOf({ threads, share }: RankPlan, cores: number): number {
   const fair = Math.max(1, Math.floor(cores / share));
   return Math.min(threads ?? fair, limits.workersMax);

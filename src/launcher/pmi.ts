@@ -1,13 +1,13 @@
-// PMI-1, the protocol by which processes that one launcher has started find each other: MPICH's and Intel's mpiexec
-// speak it, and srun --mpi=pmi2. Lines of `key=value` over a socket that a process inherits; a process that has it
-// was started by that launcher.
+// A client for PMI-1, the protocol by which the processes of one launcher find each other. MPICH's and Intel's mpiexec
+// support it, and so does srun --mpi=pmi2. It sends lines of `key=value` over an inherited socket, which only processes
+// started by that launcher have.
 //
 //   cmd=init                ▶ ◀  cmd=response_to_init rc=0
 //   cmd=get_my_kvsname      ▶ ◀  cmd=my_kvsname kvsname=…          the launch
 //   cmd=put key=… value=…   ▶ ◀  cmd=put_result rc=0
 //   cmd=barrier_in          ▶ ◀  cmd=barrier_out                   when all have asked
 //   cmd=get key=…           ▶ ◀  cmd=get_result rc=0 value=…
-//   cmd=finalize            ▶ ◀  cmd=finalize_ack                  the last words; the launcher closes
+//   cmd=finalize            ▶ ◀  cmd=finalize_ack                  the launcher then closes the socket
 import { Socket } from 'node:net';
 import { SystemError } from '../base/errors.ts';
 
@@ -71,9 +71,9 @@ export class Pmi {
     await this.#ask('barrier_in', 'barrier_out');
   }
 
-  /** Closes the connection properly: a process that does not has crashed, for a launcher. */
+  /** Finalises and closes the connection. A launcher treats a process that skips this as crashed. */
   async end(): Promise<void> {
-    // While an answer is missing, none would come to this request either.
+    // If an earlier request is still unanswered, this one would get no answer either.
     const listens = this.#over === undefined && this.#waiting.length === 0;
     if (listens) await this.#ask('finalize', 'finalize_ack').catch(() => undefined);
     this.#socket.destroy();

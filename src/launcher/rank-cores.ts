@@ -1,5 +1,5 @@
-// Threads of a rank that a launcher has started: launchers divide a machine's cores, and some give a process one
-// and leave the others idle.
+// Chooses the number of threads for a rank that a launcher started. Launchers divide a machine's cores, and some pin
+// each process to one core and leave the others idle.
 import { cpus } from 'node:os';
 import { usableCores } from '../base/cores.ts';
 import { limits } from '../base/limits.ts';
@@ -11,8 +11,8 @@ export type Cores = { readonly all: number; readonly free: number };
 const here = (): Cores => ({ all: cpus().length, free: usableCores() });
 
 /**
- * Number of cores for this process, which may share this machine with other ranks. `isBound`: the launcher has bound
- * this process to certain cores: its own, or the cores of all ranks here.
+ * Number of cores for this process, which may share the machine with other ranks. `isBound`: the launcher has pinned it
+ * to a set of cores, which is either its own or shared by all ranks here.
  */
 export function shareOf(
   { localSize, cores, coresHere = Infinity }: Pick<Told, 'localSize' | 'cores' | 'coresHere'>,
@@ -20,7 +20,7 @@ export function shareOf(
   { all, free } = here(),
 ): number {
   const shared = Math.min(coresHere, isBound ? all : free);
-  // The cores are this rank's own if the other ranks could have as many, and leave some.
+  // The set is this rank's own if cores would be left after giving every other rank as many.
   const isOwn = isBound && free * (localSize - 1) < shared;
   const fair = isOwn ? free : Math.max(1, Math.floor(shared / localSize));
   // A step may have fewer cores than were reserved for its batch script.
@@ -38,13 +38,13 @@ type Crew = {
   readonly threads: number;
   /** Processes of the run on this machine. */
   readonly ranks: number;
-  /** True in a job of Slurm, which binds other launchers, too. */
+  /** True in a Slurm job, whose binding also restricts other launchers. */
   readonly inJob?: boolean;
   /** The job asked for this number of cores. */
   readonly isAsked?: boolean;
 };
 
-/** A warning if a launcher has left `threads` threads fewer cores than the machine has; undefined: none. */
+/** A warning if the launcher's binding leaves cores idle, or gives fewer cores than `threads`; else undefined. */
 export function boundText(
   launcher: string,
   { threads, ranks, inJob = false, isAsked = false }: Crew,

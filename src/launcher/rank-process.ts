@@ -1,4 +1,4 @@
-// The interface of the launcher and the guardian to a host process: forked here, or reached by ssh (remote/remote-rank.ts).
+// How launcher and guardian control a host process: a local fork here, or over ssh in remote/remote-rank.ts.
 import type { ChildProcess } from 'node:child_process';
 import type { Readable } from 'node:stream';
 import type { Fault } from '../base/errors.ts';
@@ -15,15 +15,15 @@ export type RankListener = {
   message(message: FromHost): void;
   /** Output of the process or its connection besides the messages. */
   text(text: string): void;
-  /** Called once, as the last function. */
+  /** Called once, after all other callbacks. */
   ended(end: RankEnd): void;
-  /** Standard error of the launcher: a slow reader of it slows down the output of hosts. */
+  /** The launcher's standard error. If its reader is slow, the hosts' output is slowed down. */
   readonly err: NodeJS.WriteStream;
 };
 
 export type RankProcess = {
   send(message: ToHost): void;
-  /** Sends a sign of life, every limits.aliveMs. */
+  /** Sends a heartbeat. Called every limits.aliveMs. */
   beat(): void;
   /** Kills the process. `ended` follows, unless the process cannot be reached. */
   kill(): void;
@@ -33,10 +33,13 @@ export type RankProcess = {
   cores(): number;
 };
 
-/** Time after a process's end in which its last output may arrive; a grandchild may hold the pipe. */
+/** How long to wait for a process's last output after its exit. A grandchild may keep the pipe open. */
 export const lastWordsMs = 200;
 
-/** Calls `ended` at a process's exit, and the function that `ended` returns after the last output or `lastWordsMs`. */
+/**
+ * Calls `ended` when the process exits. Calls the function that it returns after the last output, or after
+ * `lastWordsMs`.
+ */
 export function onExit(
   child: Pick<HostProcess, 'on' | 'once'>,
   ended: (code: number | null, signal: string | null) => () => void,
@@ -51,7 +54,7 @@ export function onExit(
   });
 }
 
-/** Signals a child that exists. A child that did not start has the id 0, and a signal to 0 goes to the process group. */
+/** Signals a child only if it is running. A child that did not start has id 0, which would signal the process group. */
 export function endChild<Signal extends 'SIGTERM' | 'SIGKILL'>(
   child: Pick<ChildProcess, 'pid' | 'exitCode' | 'signalCode'> & { kill(signal: Signal): boolean },
   signal: Signal,
@@ -61,11 +64,11 @@ export function endChild<Signal extends 'SIGTERM' | 'SIGKILL'>(
 }
 
 function sendTo(host: Pick<HostProcess, 'connected' | 'send'>, message: ToHost): void {
-  // A failed send means that the host is about to end: its exit is reported, not this.
+  // Send errors are ignored: the host is about to end, and its exit is reported instead.
   if (host.connected) host.send(message, () => undefined);
 }
 
-/** Copies a stream of a process to standard error, no faster than that accepts it. */
+/** Copies a stream of a process to standard error, with backpressure. */
 export function passOn(
   source: Readable,
   words: LastWords,
@@ -83,7 +86,7 @@ export function passOn(
   source.on('error', () => source.destroy());
 }
 
-/** A rank on this machine. `name`: the process in messages. */
+/** A rank on this machine. `name`: what messages call the process. */
 export function forkRank(host: HostProcess, listener: RankListener, name: string): RankProcess {
   const words = new LastWords();
   for (const stream of [host.stdout, host.stderr]) if (stream) passOn(stream, words, listener);

@@ -3,7 +3,7 @@ import type { Fault } from '../base/errors.ts';
 import type { Job, JobDone, JobEvent } from '../jobs/job.ts';
 
 export type Renderer = {
-  /** `from` stands before every line of it: the name of the host. */
+  /** `from`: the prefix of every line, which names the host. */
   show(event: JobEvent, from?: string): void;
   /** Output that a host process wrote by itself, byte for byte. */
   foreign(text: string): void;

@@ -1,4 +1,4 @@
-// Reports of guardian and launcher themselves: to the terminal, and to the watcher of the run.
+// Sends the guardian's and the launcher's own reports to the terminal and to the run's watcher.
 import type { Fault } from '../base/errors.ts';
 import type { Job, JobDone } from '../jobs/job.ts';
 import type { Renderer } from './renderer.ts';
@@ -15,11 +15,11 @@ export type Audience = {
   readonly informant: Informant;
   readonly renderer: Renderer;
   readonly job: Job;
-  /** False for a host whose results others show: it shows failures alone. */
+  /** False if another host shows the results. This one then shows only failures. */
   readonly speaks: boolean;
   /** Text before every line. */
   readonly head: () => string;
-  /** Takes a failure for lack of memory that several processes together would not have; the failure is not shown. */
+  /** Called instead of showing an out-of-memory failure, if the job would fit into several processes. */
   readonly spread?: ((fault: Fault) => void) | undefined;
 };
 

@@ -1,12 +1,12 @@
-// The launcher's restarts, as a pure machine around launcher-machine.ts, which decides over one attempt:
+// The launcher's restarts, as a pure state machine around launcher-machine.ts, which handles a single attempt:
 //
 //   attempt ── a host is lost ──▶ all processes gone ──▶ the next attempt, from the last checkpoint ──▶ …
 //      │                                    └── no restart is left, or the same fault again ──▶ exit
 //      └── a result, another fault, a signal, the deadline ──▶ exit
 //
-// A host that does not begin again stands by, and a spare host takes its place; without a spare one, the others go
-// on. Each restart also calls the hosts that stand by, until there are as many hosts as at the start. A process that
-// fails by itself twice, on the same host at the same clock, would always do so: it ends the run.
+// If a host does not come back, a spare host replaces it; without a spare, the others continue alone. Each restart
+// tries the absent hosts again, up to the original number of hosts. If a process fails by itself twice, on the same
+// host at the same clock, a restart will not help, and the run ends.
 import { assert } from '../base/assert.ts';
 import type { Fault } from '../base/errors.ts';
 import type { JobEvent } from '../jobs/job.ts';
@@ -18,16 +18,16 @@ import {
 } from './launcher-machine.ts';
 
 export type RestartConfig = LauncherConfig & {
-  /** Number of spare hosts: the last ones of `hosts`, which take no part while the others are there. */
+  /** Number of spare hosts. They are the last entries of `hosts`, and are used only to replace others. */
   readonly spares: number;
   /** Attempts after the first one. */
   readonly restartsMax: number;
 };
 
 export type Restart = {
-  /** The hosts of the next attempt by rank: numbers of `hosts` in the config. */
+  /** The hosts of the next attempt by rank, as indices into `hosts` of the config. */
   readonly members: readonly number[];
-  /** Number of the restart, from 1; 0 while spare hosts only take the places of hosts that never began. */
+  /** Number of the restart, from 1. It is 0 while spares only replace hosts that never started. */
   readonly restart: number;
   readonly restartsMax: number;
   /** The reason why the previous attempt ended. */
@@ -54,14 +54,14 @@ export function restartEvent({
   return { kind: 'restart', ...numbers, hosts, text };
 }
 
-/** Place of a fault: a host by its number in the config, if it is known, and the clock of the run. */
+/** Where a fault happened: the host's index in the config, if known, and the clock of the run. */
 type Place = { readonly member: number | undefined; readonly clock: number | undefined };
 
 export class RestartMachine {
   readonly #config: RestartConfig;
   readonly #size: number;
   #members: readonly number[];
-  /** Hosts that stayed away since the last restart that counted. */
+  /** Hosts that failed to start since the last counted restart. */
   #away: readonly number[] = [];
   #attempt: LauncherMachine;
   #restarts = 0;
@@ -114,12 +114,12 @@ export class RestartMachine {
     return { ...output, done: { ...output.done, result } };
   }
 
-  /** The next attempt; or the reason why none follows. */
+  /** The outputs that start the next attempt. If there is none, a text to append to the error message. */
   #next(fault: Fault): readonly RestartOutput[] | string {
     const { restartsMax } = this.#config;
     const { loss } = this.#attempt;
     if (restartsMax === 0 || loss === undefined) return '';
-    // The name or the key of a lost machine may be gone, too: that is no wrong setting of the run.
+    // A lost machine's DNS name or ssh key may be gone, too. That counts as a loss, not as a configuration error.
     if (fault.code !== 'ERR_PEER_LOST' && loss.away !== 'refused') return '';
     const member = loss.rank === undefined ? undefined : this.#members[loss.rank];
     if (loss.away === undefined || !this.#goesOnWithout(member)) {
@@ -142,13 +142,13 @@ export class RestartMachine {
     return [{ kind: 'restart', ...restart }, ...this.#attempt.step({ kind: 'begin' })];
   }
 
-  /** Leaves out a host that stays away. This does not count as a restart. False if the run needs the host. */
+  /** Drops a host that failed to start. This does not count as a restart. False if the run needs the host. */
   #goesOnWithout(member: number | undefined): boolean {
     if (member === undefined) return false;
     const before = this.#away;
     this.#away = [...before, member];
     const members = this.#present();
-    // To begin at all, the run needs its full number of hosts; later, one is enough.
+    // The first attempt needs the full number of hosts. After a restart, one is enough.
     const isEnough = members.length >= (this.#before === undefined ? this.#size : 1);
     if (isEnough) this.#members = members;
     else this.#away = before;

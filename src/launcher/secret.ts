@@ -12,8 +12,8 @@ export function freshSecret(): Uint8Array {
 }
 
 /**
- * The secret by a file: the SHA-256 of its bytes. @returns it, and a warning when others may read the file. @throws
- * ERR_CONFIG when the file cannot be read or is too short to be a secret.
+ * Derives the secret from a file, as the SHA-256 of its bytes. Also returns a warning if others can read the file.
+ * @throws ERR_CONFIG if the file cannot be read, or is too short
  */
 export function readSecret(path: string): { secret: Uint8Array; warning: string | undefined } {
   let bytes: Buffer;
@@ -32,7 +32,7 @@ export function readSecret(path: string): { secret: Uint8Array; warning: string 
     const next = 'make one: head -c 32 /dev/urandom > secret; chmod 600 secret';
     throw new SystemError('ERR_CONFIG', `${rule}, ${path} has ${bytes.length}\n${next}`);
   }
-  // Root gives a file to a group on purpose, as Kubernetes does.
+  // Group access is fine if root owns the file: it was granted on purpose, as Kubernetes does.
   const isGiven = about.uid === 0 && process.getuid?.() !== 0;
   const open = process.platform !== 'win32' && (about.mode & (isGiven ? 0o007 : 0o077)) !== 0;
   const warning = open ? `--secret ${path} can be read by others: chmod 600 ${path}` : undefined;

@@ -1,5 +1,4 @@
-// Events from outside while processes work: signals, the deadline, the reader of the output, and the timer. The
-// guardian of one host process and the launcher of several listen alike.
+// External events for the guardian and the launcher: signals, the deadline, closed output, and timer ticks.
 import { limits } from '../base/limits.ts';
 import { stopSignals, warningSignals } from '../base/signals.ts';
 import type { StopSignal, WarningSignal } from '../base/signals.ts';
@@ -7,7 +6,7 @@ import type { StopSignal, WarningSignal } from '../base/signals.ts';
 export type TerminalInput =
   | { readonly kind: 'signal'; readonly name: StopSignal }
   | { readonly kind: 'deadline' }
-  /** A scheduler warns that a time limit is near. */
+  /** A batch scheduler warns that a time limit is near. */
   | { readonly kind: 'warned'; readonly name: WarningSignal }
   /** The process that started this one as a rank of its run is gone. */
   | { readonly kind: 'orphaned'; readonly launcher: string }
@@ -22,8 +21,8 @@ export type Terminal = {
 };
 
 /**
- * Passes a signal on, but not its echo: a closed terminal sends SIGHUP by its shell and by the kernel, `timeout` signals
- * a process and then its group.
+ * Forwards a signal, but drops an immediate duplicate. A closed terminal sends SIGHUP through both shell and kernel,
+ * and `timeout` signals a process and then its group.
  */
 function onSignal(name: StopSignal, feed: (input: TerminalInput) => void): () => void {
   let heardMs = -Infinity;
@@ -35,7 +34,7 @@ function onSignal(name: StopSignal, feed: (input: TerminalInput) => void): () =>
   };
 }
 
-/** Passes events to `feed`; returns a function that ends that. */
+/** Passes events to `feed`. Returns a function that stops listening. */
 export function listenToTerminal(
   { deadlineMs, out }: Terminal,
   feed: (input: TerminalInput) => void,

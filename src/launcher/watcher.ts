@@ -1,5 +1,5 @@
-// Interface for observers of a run besides the terminal: its log, its dashboard. A watcher gets all events of the
-// hosts, with their ranks; the terminal shows a part of them (renderer.ts).
+// The interface for observers of a run, such as its log and its dashboard. A watcher gets all events of the hosts, with
+// their ranks. The terminal shows only some of them (renderer.ts).
 import type { Fault } from '../base/errors.ts';
 import type { JobDone, JobEvent } from '../jobs/job.ts';
 import type { FromHost } from './channel.ts';
@@ -15,18 +15,18 @@ export type Watcher = {
   event(rank: number, event: JobEvent): void;
   /** The reason why a host could not go on. */
   fault(rank: number, fault: Fault): void;
-  /** The last call; the process stays until it has answered. */
+  /** The last call. The process does not exit until it resolves. */
   end(end: RunEnd): Promise<void>;
 };
 
-/** Passes events of starting and ending processes to a watcher, if there is one. */
+/** Forwards the events of a run to its watcher, if there is one. */
 export class Informant {
   readonly #watcher: Watcher | undefined;
   readonly #rank: number;
   #done: JobDone | undefined;
   #fault: Fault | undefined;
 
-  /** `rank`: rank of the host whose events count for the run. */
+  /** `rank`: the rank that the launcher's own events are attributed to. */
   constructor(watcher: Watcher | undefined, rank = 0) {
     this.#watcher = watcher;
     this.#rank = rank;

@@ -1,5 +1,5 @@
-// The mailbox actor: owns a host's sockets, and takes part in its runs over the shared memory. The supervisor calls
-// it over comlink, but rarely; rows go directly between memory and sockets.
+// The mailbox actor owns a host's sockets, and takes part in its runs through the shared memory. The supervisor makes
+// only a few calls to it, over comlink. Rows go directly between memory and sockets.
 import { open } from 'node:fs/promises';
 import { assert } from '../base/assert.ts';
 import { SystemError, toFault, type Fault } from '../base/errors.ts';
@@ -16,7 +16,7 @@ type Joined = { readonly threads: readonly number[] };
 
 export type JoinOptions = Omit<MeshOptions, 'onListening' | 'log'>;
 
-/** Events while a host joins: a proxy of functions of the supervisor's thread. */
+/** Callbacks while a host joins. They are proxies of functions on the supervisor's thread. */
 export type JoinWatch = { listening(port: number): void; log(line: string): void };
 
 /** Reads bytes of a file of this host, for another host. */
@@ -55,11 +55,10 @@ export type MailboxActor = Actor<MailboxSummary> & {
   statistics(): Promise<readonly LinkStatistics[]>;
   /** Traffic of a watched run. */
   report(): Promise<Outcome<MailboxReport>>;
-  /** Tells the other hosts the reason why run `run` fails here. */
+  /** Tells the other hosts why run `run` has failed on this host. */
   fail(fault: Fault, run: number): Promise<Outcome<undefined>>;
   /**
-   * Leaves the other hosts once all packets have arrived. With `fault`, the others report this host as lost for that
-   * reason.
+   * Disconnects once all packets are delivered. With `fault`, the other hosts report this one as lost for that reason.
    */
   leave(fault?: Fault): Promise<Outcome<void>>;
 };

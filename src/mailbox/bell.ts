@@ -1,4 +1,4 @@
-// Waits for calls of this host's threads without blocking, so that sockets are served meanwhile.
+// Waits for notifications from this host's threads without blocking, so that sockets are served meanwhile.
 import type { Control } from '../tables/control.ts';
 
 type WaitAsync = (
@@ -15,8 +15,8 @@ export type Bell = {
 };
 
 export function openBell(i32: Int32Array, { calls }: Pick<Control, 'calls'>): Bell {
-  // Waiting for a call has no timeout of its own, which would cost the event loop two more turns. So it may outlast
-  // the timer of `wait`, and then serves the next `wait`.
+  // `waitAsync` gets no timeout, which would cost two more turns of the event loop. So it may outlast the timer of
+  // `wait`, and is then reused by the next `wait`.
   let isListening = false;
   let answer: (called: boolean) => void = () => undefined;
   const rung = () => {

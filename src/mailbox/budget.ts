@@ -28,7 +28,7 @@ export class Budget {
     return Math.max(0, this.#tokens);
   }
 
-  /** Spends `bytes` if they may be sent now. A packet larger than the burst needs a full bucket, and delays the next. */
+  /** Spends `bytes` if they may be sent now. A packet above the burst size needs a full bucket, and delays the next. */
   spend(bytes: number, nowMs: number): boolean {
     this.#refill(nowMs);
     if (this.#tokens < Math.min(bytes, this.#burstBytes)) return false;

@@ -1,6 +1,6 @@
-// The client: a host's cache of rows that others own, as a pure machine. It decides when the host's deltas are cut
-// into a batch, which of its own batches have to be added on top of values that arrive (read-my-writes), and when a
-// row is fresh enough to read. The caller handles the bytes.
+// The client is a host's cache of rows that other hosts own, as a pure state machine. It decides when the host's deltas
+// are cut into a batch, which of its own batches to add on top of arriving values (read-my-writes), and when a row is
+// fresh enough to read. The caller handles the bytes.
 //
 //   own deltas   … │ epoch 4 │ epoch 5 │ not cut yet        frozen batches, oldest first
 //                  └ included by the owner up to here: 4
@@ -17,7 +17,7 @@ export type ClientConfig = {
   readonly tables: number;
   /** True if owners push values as clocks advance (essp, async, bsp); false if reads ask for values (ssp). */
   readonly eager: boolean;
-  /** Most own batches that owners have not included yet: at this number, no further batch is cut. */
+  /** Maximum number of own batches that owners have not yet included. At this limit, no further batch is cut. */
   readonly epochsMax: number;
 };
 
@@ -39,7 +39,7 @@ export type ClientInput =
   | {
       readonly kind: 'values';
       readonly from: number;
-      /** Clocks of every other host that the values contain; −1 if unknown. */
+      /** The values contain this many clocks of every other host; −1 if unknown. */
       readonly clock: number;
       /** Number of own batches that the values contain. */
       readonly includes: number;
@@ -47,11 +47,11 @@ export type ClientInput =
       readonly answers: readonly number[];
       readonly last: boolean;
     }
-  /** Nothing was changed in clock `clock` of an ordered run, so there are no values of it. */
+  /** Clock `clock` of an ordered run changed nothing, so no values are sent for it. */
   | { readonly kind: 'quiet'; readonly clock: number };
 
 export type ClientOutput =
-  /** Cut: sends the deltas so far to their owners as batch `epoch`, with `clock`. */
+  /** Send the deltas so far to their owners, as batch `epoch` with `clock`. */
   | {
       readonly kind: 'cut';
       readonly epoch: number;
@@ -92,13 +92,13 @@ export class Client {
     this.#visible = new Array<number>(tables).fill(0);
   }
 
-  /** 0 for other hosts, Infinity for this one: the client never waits for its shard, which reports its clock itself. */
+  /** Initial counts: 0 for other hosts, and Infinity for this one. The client never waits for its own shard. */
   #zeros(): number[] {
     const { rank, size } = this.#config;
     return Array.from({ length: size }, (_, owner) => (owner === rank ? Infinity : 0));
   }
 
-  /** Adds a table that nothing was written to yet: it is as fresh as all that has arrived. */
+  /** Adds a table that has not been written to yet, so it is as fresh as the values that have arrived. */
   addTable(): readonly ClientOutput[] {
     this.#answered.push(this.#zeros());
     this.#visible.push(0);
@@ -145,7 +145,7 @@ export class Client {
   #cut(early: boolean): readonly ClientOutput[] {
     const due = this.#clock > this.#cutClock;
     if (!due && !early) return [];
-    // Batches in flight take memory, so this host waits for an owner that does not include them.
+    // Batches in flight take memory, so this host waits if an owner falls too far behind.
     if (this.#epoch + 1 - this.oldest >= this.#config.epochsMax) return [];
     this.#epoch += 1;
     this.#cutClock = this.#clock;

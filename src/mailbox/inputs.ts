@@ -1,5 +1,5 @@
-// Runs the inputs of a member one after the other: packets, clocks and wants. A long input pauses, so that its thread
-// can answer other hosts, and goes on at the next call; later inputs wait for it.
+// A queue that runs a member's inputs (packets, clocks and wants) one at a time. A long input pauses, so that the
+// thread can answer other hosts, and resumes at the next call. Later inputs wait for it.
 import { limits } from '../base/limits.ts';
 import type { Steps } from '../base/steps.ts';
 
@@ -8,8 +8,8 @@ export function openInputs(nowMs: () => number, turnMs: number = limits.turnMs) 
   let current: Steps | undefined;
   const goOn = (): void => {
     const endMs = nowMs() + turnMs;
-    // Takes one step before it looks at the time, even if the thread was suspended: the payload of a packet can be
-    // read only during this call.
+    // Always takes one step before checking the time, even if the thread was suspended: a packet's payload is valid
+    // only during this call.
     do {
       current ??= waiting.shift()?.();
       if (current === undefined) return;

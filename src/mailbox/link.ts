@@ -1,6 +1,5 @@
-// Sorts the packets that a host receives: packets of a run go to the member that takes part in it, packets of a
-// gathering to its caller. Another host may be ahead by a run or a gathering: its packets are kept until they are
-// needed here.
+// Routes the packets that a host receives: a run's packets go to its member, and a gathering's to the caller of
+// `gather`. Another host may be a run or a gathering ahead. Its packets are buffered until they are needed here.
 import { assert } from '../base/assert.ts';
 import { fromFault, SystemError, toFault, type Fault } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
@@ -31,7 +30,7 @@ type LinkMessage = GatherMessage | ReadMessage | BytesMessage | PeerMessage | Re
 type ServeFile = (path: string, from: number, bytes: number) => Promise<Uint8Array>;
 type Settle<T> = { resolve(value: T): void; reject(error: Error): void };
 
-/** The parts of all hosts by rank, with the bytes that are still to come. */
+/** The parts of all hosts by rank, each with the number of bytes that are still missing. */
 type Gathering = {
   readonly parts: { readonly bytes: Uint8Array; missing: number }[];
   /** The only host whose part is needed; undefined: all are. */
@@ -45,7 +44,7 @@ type RunListener = {
   lost(rank: number, fault: Fault): void;
 };
 
-/** Most packets that are kept for a run that has not begun here: the packets of a few clocks. */
+/** Maximum number of packets to buffer for a run that has not begun here: enough for a few clocks. */
 const earlyPacketsMax = 4096;
 
 export class Link implements NetworkListener {
@@ -70,7 +69,7 @@ export class Link implements NetworkListener {
     return this.#network.statistics();
   }
 
-  /** Takes part in run `run`: delivers early packets now, then all that follow. */
+  /** Joins run `run`: delivers its buffered packets now, and later ones as they arrive. */
   begin(run: number, listener: RunListener): void {
     this.#run = run;
     this.#listener = listener;
@@ -83,7 +82,7 @@ export class Link implements NetworkListener {
     this.#listener = undefined;
   }
 
-  /** Tells the others the reason why run `run` ends, when a thread of this host has failed. */
+  /** Tells the other hosts why run `run` ends, after a thread of this host has failed. */
   fail(fault: Fault, run: number): void {
     const { rank, size } = this.#network;
     const header: PeerMessage = { kind: 'fault', fault, run };
@@ -120,7 +119,7 @@ export class Link implements NetworkListener {
       if (tells && to !== rank && !this.#lost.has(to))
         await this.#sendPart(to, name, needs ? bytes : others);
     });
-    // With `from`, the loss of a receiver is no error of the sending host.
+    // With `from` (a broadcast), a lost receiver is not an error for the sender.
     const told = from === undefined ? Promise.all(sent) : Promise.allSettled(sent);
     await Promise.all([arrived, told]);
     return gathering.parts.map((part) => part.bytes);
@@ -179,7 +178,7 @@ export class Link implements NetworkListener {
     } else if (header.run > this.#run) {
       this.#keep(from, packet);
     }
-    // Remaining packets belong to a run that has ended here, which their sender does not know yet.
+    // Other packets are dropped: their run has ended here, which the sender does not know yet.
   }
 
   room(to: number): void {
@@ -217,10 +216,10 @@ export class Link implements NetworkListener {
     return fresh;
   }
 
-  /** Puts a piece into its place: no turn of the event loop copies more than that. */
+  /** Copies one piece into its part, so that no turn of the event loop copies more than a piece. */
   #take(rank: number, { name, from, of }: GatherMessage, payload: Uint8Array): void {
     const gathering = this.#gathering(name);
-    // The supervisor's thread gets shared memory without a copy.
+    // Shared memory, so that the supervisor's thread gets it without a copy.
     const fresh = () => ({ bytes: new Uint8Array(new SharedArrayBuffer(of)), missing: of });
     const part = (gathering.parts[rank] ??= fresh());
     part.bytes.set(payload, from);
@@ -228,7 +227,7 @@ export class Link implements NetworkListener {
     this.#settle(name, gathering);
   }
 
-  /** Sends a part in pieces, as the link has room: other packets go out in between. */
+  /** Sends a part piece by piece whenever the link has room, so that other packets can go out in between. */
   async #sendPart(to: number, name: string, bytes: Uint8Array): Promise<void> {
     for (let from = 0; from === 0 || from < bytes.length; from += limits.wireBytes) {
       while (!this.#network.hasRoom(to)) {
@@ -248,7 +247,7 @@ export class Link implements NetworkListener {
     for (const resume of waiting) resume();
   }
 
-  /** @throws ERR_PEER_LOST if a host is gone, or the host `rank` */
+  /** @throws ERR_PEER_LOST if host `rank` is lost or, without `rank`, if any host is */
   #checkLost(rank?: number): void {
     const [lost] = rank === undefined ? this.#lost.values() : [this.#lost.get(rank)];
     if (lost !== undefined) throw fromFault(lost);

@@ -1,4 +1,4 @@
-// Work and partial results in packets: a value that is too long for the header is the payload.
+// Puts work and partial results into packets. A value that is too long for the header goes into the payload.
 import { limits } from '../base/limits.ts';
 import { valueDecoder, valueEncoder } from '../transport/values.ts';
 
@@ -21,6 +21,6 @@ export function placed(value: unknown): {
 
 /** The value of a packet. */
 export function taken(inHeader: unknown, payload: Uint8Array): unknown {
-  // The payload is only lent, and decoded bytes point into it.
+  // Copies the payload: its buffer is only borrowed, and decoded byte arrays would point into it.
   return payload.length === 0 ? inHeader : valueDecoder().decode(payload.slice());
 }

@@ -1,4 +1,4 @@
-// The machines of a member: a client and a shard, or replacements by tests.
+// The state machines of a member, a client and a shard, behind an interface that tests can replace.
 import { Client, type ClientConfig } from './client.ts';
 import { Shard, type ShardConfig } from './shard.ts';
 

@@ -1,13 +1,13 @@
-// A host's part in a run. It carries out the decisions of client.ts and shard.ts, two pure machines, over the
-// host's tables and its links to the other hosts. Threads, sockets and clocks are around it (run.ts), or a
-// simulated world (src/sim).
+// A host's part in a data-parallel run. It carries out the decisions of two pure state machines, client.ts and
+// shard.ts, on the host's tables and its links to the other hosts. It is driven by real threads, sockets and timers
+// (run.ts), or by a simulation (src/sim).
 //
 //   workers ── clocks, wants ──▶ ┌────────┐ ── batches, asks ──▶ owners
 //                                │ Member │ ◀── values ────────
 //   tables  ◀── install, apply ─ └────────┘ ◀── batches, asks ── other clients
 //
-// Large tables take long. So it works in steps, between which its host answers others (part.ts); the next input waits until
-// the last step. The payload of a packet is read before the first pause.
+// Work on large tables is slow, so it is split into steps, and the host serves other hosts between them (part.ts). The
+// next input waits until the last step. The payload of a packet is read before the first pause.
 import { partOf } from '../base/ranges.ts';
 import type { Steps } from '../base/steps.ts';
 import type { Network, Packet } from '../transport/network.ts';
@@ -53,7 +53,7 @@ export class Member {
   readonly #finalFrom = new Set<number>();
   #clock = 0;
   #clocks: number;
-  /** Sum of the workers' folded clocks at the last cut; −1 if that cut left some changes behind. */
+  /** Sum of the workers' folded clocks at the last cut; −1 if that cut did not take all changes. */
   #cutFolds = -1;
   /** True if something that workers wait for has changed since they were last woken. */
   #mustWake = false;
@@ -96,7 +96,7 @@ export class Member {
     return hasAll && this.#shard.finished && this.#outbox.isEmpty;
   }
 
-  /** Describes for the message of a timeout what this host waits for. */
+  /** Describes what this host waits for, for a timeout message. */
   get waitingFor(): string {
     const { rank, clock } = this.#shard.slowest;
     const wants = this.#wants.size > 0 ? `, ${this.#wants.size} reads wait` : '';
@@ -125,7 +125,7 @@ export class Member {
     yield* this.#adoptTables();
     this.#tellDrops();
     const clock = this.#control.hostClock();
-    // Read after the clock: a worker sets the last clock before it goes beyond it.
+    // Must be read after the clock: a worker sets the last clock before it passes it.
     yield* this.#tellLast();
     if (clock <= this.#clock || !this.#hasRoom()) return;
     this.#clock = clock;
@@ -151,7 +151,7 @@ export class Member {
     const { rank, size } = this.#network;
     const { id, table, required } = want;
     yield* this.#adoptTables();
-    // Owners must hear first which rows this host has dropped: they send no values of rows that they think it caches.
+    // Drops must be sent first: an owner sends no values for rows that it believes this host still caches.
     this.#tellDrops();
     const owners = new Map<number, number[]>();
     if (want.rows === undefined) {
@@ -194,7 +194,7 @@ export class Member {
     this.#tellWorkers();
   }
 
-  /** Handles a packet of this run from another host. @throws the reason why its rows are refused */
+  /** Handles a packet of this run from another host. @throws if the store rejects its rows */
   *packet(from: number, packet: Packet): Steps {
     // Callers handle faults and endings themselves.
     const message = packet.header as Exclude<PeerMessage, { kind: 'fault' | 'ending' }>;
@@ -238,8 +238,8 @@ export class Member {
         const values = { kind: 'values', from, clock, includes, answers, last } as const;
         const [install, ...outputs] = this.#client.step(values);
         if (install !== undefined) yield* this.#actForClient([install]);
-        // After the rows are installed, as another worker may read a row as soon as it is marked, and before the wants
-        // are granted, as their workers look at the marks.
+        // The order matters. Install before marking, because any worker may read a row once it is marked. Mark before
+        // granting, because the woken workers check the marks.
         for (const want of answered) this.#markAnswered(want, from, clock);
         yield* this.#actForClient(outputs);
         break;
@@ -255,7 +255,7 @@ export class Member {
     this.#control.wake();
   }
 
-  /** Takes over tables that workers have created. Other hosts hear of a table before they get its rows. */
+  /** Registers the tables that workers have created. Other hosts are told of a table before they get its rows. */
   *#adoptTables(): Steps {
     for (const { created, table } of this.#store.newTables()) {
       this.#tables.push(table);
@@ -316,7 +316,7 @@ export class Member {
     }
   }
 
-  /** Takes the changes of own workers out of the tables, and sends each owner its batch. */
+  /** Takes the changes of this host's workers out of the tables, and sends each owner its batch. */
   *#cutBatches({ epoch, clock, early }: Extract<ClientOutput, { kind: 'cut' }>): Steps {
     const { ordered } = this.#config;
     const { rank } = this.#network;
@@ -326,7 +326,7 @@ export class Member {
       : { ...(yield* this.#store.cut({ early, last: clock >= this.#clocks })), silent: false };
     const isAll = !early || parts.every((payloads) => payloads.length === 0);
     this.#cutFolds = isAll ? folds : -1;
-    // No copies in an ordered run: own changes come back in the owners' sums.
+    // An ordered run keeps no copies: this host's changes come back in the owners' sums.
     if (!ordered) this.#sentBatches.set(epoch, [...parts]);
     for (const to of this.#others) {
       const payloads = parts[to] ?? [];
@@ -343,7 +343,7 @@ export class Member {
     yield* this.#actForShard(this.#shard.pushes());
   }
 
-  /** Replaces cached rows by the values that came in, and adds own later batches on top. */
+  /** Replaces cached rows with the arriving values, and adds this host's later batches on top. */
   #installValues(from: number, replay: readonly number[]): void {
     if (this.#payload.length === 0) return;
     const batches = replay.flatMap((epoch) => this.#sentBatches.get(epoch)?.[from] ?? []);
@@ -411,7 +411,7 @@ export class Member {
     }
   }
 
-  /** Ordered runs: adds the changes of an epoch that all hosts have sent, in the order of ranks. */
+  /** Ordered runs: once all hosts have sent an epoch's changes, adds them in rank order. */
   *#applyHeld(epoch: number): Steps {
     for (const [rank, parts] of this.#heldParts.entries()) {
       if (rank === this.#network.rank) this.#markTouched(rank, yield* this.#store.foldOwn());

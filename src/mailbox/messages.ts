@@ -3,17 +3,17 @@
 //
 //   client ── batch {epoch, clock} ──▶ owner      deltas, in parts, the last one marked
 //   client ── ask ──▶ owner                       rows that a read misses
-//   client ── drop ──▶ owner                      rows that its cache has given up
+//   client ── drop ──▶ owner                      rows that its cache has evicted
 //   client ◀── values {clock, includes} ── owner  rows, in parts, the last one marked
-//   host ── table ──▶ everyone                    a table that was created while the run lasts
+//   host ── table ──▶ everyone                    a table that was created during the run
 //   rank 0 ── last ──▶ everyone                   the clock after which the run ends early
 //   host ── ending ──▶ rank 0                     a request to end the run early
 //   host ── fault ──▶ everyone                    a run that fails on one host ends on all
 //
 //   rank 0 ── work, end ──▶ rank of the worker    what the scheduler hands out
-//   host ── piece ──▶ host                        a piece of spread state comes, and needs room
+//   host ── piece ──▶ host                        announces a piece, so that the receiver allocates it
 //   host ── shared ──▶ host                       bytes of spaces (src/runtime/spaces.ts)
-//   host ── flush ──▶ host, ◀── flushed ──        what was shared before it is in place
+//   host ── flush ──▶ host, ◀── flushed ──        confirms that all earlier shared bytes have arrived
 //   host ── report ──▶ rank 0                     the partial result of a worker
 import type { Created } from '../runtime/created-tables.ts';
 import type { Fault } from '../base/errors.ts';
@@ -45,9 +45,9 @@ type Body =
       /** All of the owner's rows; else the payload has row numbers (i32). */
       readonly whole: boolean;
     }
-  /** The index-th table that was created in this run: every host sends it to all others before its rows. */
+  /** The index-th table created in this run. Every host sends this to all others before any rows of the table. */
   | { readonly kind: 'table'; readonly index: number; readonly created: Created }
-  /** The run ends early, after this many clocks: rank 0 sends it before any host is that far. */
+  /** The run ends early, after this many clocks. Rank 0 sends this before any host gets that far. */
   | { readonly kind: 'last'; readonly clocks: number }
   /** To rank 0: this host was asked to end the run early; `code` names the request. */
   | { readonly kind: 'ending'; readonly code: number }
@@ -76,14 +76,14 @@ export type RelayMessageBody =
       readonly kind: 'work';
       readonly worker: number;
       readonly clock: number;
-      /** The work; a long one is in the payload instead (long-values.ts). */
+      /** The work, unless it is long and goes into the payload (long-values.ts). */
       readonly work?: unknown;
     }
   | {
       readonly kind: 'report';
       readonly worker: number;
       readonly clock: number;
-      /** The partial result; a long one is in the payload instead. */
+      /** The partial result, unless it is long and goes into the payload. */
       readonly partial?: unknown;
       readonly pushMs: number;
     }

@@ -15,27 +15,27 @@ import { Member, type MemberOutbox, type Want } from './member.ts';
 import { Outbox } from './outbox.ts';
 import { openStore, shardTableOf } from './store.ts';
 
-/** Number of batches that may be in flight besides one for each clock: batches that are sent early. */
+/** Extra batches that may be in flight beyond one per clock of staleness, for early sending. */
 const epochsSpare = 8;
-/** Small sizes for simulations, so that a short run reaches them, and replacements of the machines. */
+/** Overrides for simulations: small limits that a short run can reach, and replacement state machines. */
 export type MemberTuning = {
   readonly epochsSpare?: number;
   readonly earlyBytes?: number;
   readonly burstBytes?: number;
   /** See openPace. */
   readonly strideMs?: number;
-  /** Time that the steps of an input take before others of the thread have their turn. */
+  /** How long an input may run before it yields to the thread's other work. */
   readonly turnMs?: number;
   readonly machines?: Machines;
 };
 
-/** The world around a member's host. */
+/** A member's connections to the outside. */
 type MemberPorts = {
   readonly network: Pick<Network, 'rank' | 'size' | 'send'>;
   readonly outbox: MemberOutbox;
-  /** Gets the number of clocks that all workers of the host have finished, and returns the number for the member. */
+  /** Hook to record or replay the number of clocks that all workers of the host have finished. */
   readonly hostClock?: (finished: number) => number;
-  /** Gets the sum of the clocks that the workers have finished, and returns the sum for the member to use. */
+  /** Hook to record or replay the sum of the clocks that the workers have finished. */
   readonly foldedClocks?: (folded: number) => number;
 };
 
@@ -54,7 +54,7 @@ export function openMemberOver(
   const wants = Array.from({ length: plan.workers }, (_, worker) =>
     receiver<Wanted>(openRingReader(stage.arena, ringAt(stage.arena.layout, worker, 'reports'))),
   );
-  /** Prefetches under way: a worker's number of the prefetch, by the id of its want. */
+  /** Prefetches under way: maps the id of a want to the worker's prefetch slot. */
   const prefetches = new Map<number, number>();
   const member = new Member(
     {
@@ -79,7 +79,7 @@ export function openMemberOver(
         setLastClock: (clock) => control.setLastClock(clock),
         setShardClock: (clock) => control.setShardClock(clock),
         setTableClock: (table, clock) => control.setTableClock(table, clock),
-        // The number of a want contains its worker: see takeWants.
+        // The id of a want encodes its worker: see takeWants.
         grant(id) {
           const worker = id % limits.workersMax;
           const slot = prefetches.get(id);
@@ -90,7 +90,7 @@ export function openMemberOver(
       },
     },
   );
-  /** Passes on the rows that workers need. */
+  /** Reads the workers' requests for rows from their rings, and passes each to `give`. */
   const takeWants = (give: (want: Want, worker: number) => void) => {
     wants.forEach((ring, worker) => {
       for (let wanted = ring.take(); wanted !== undefined; wanted = ring.take()) {
@@ -133,7 +133,7 @@ function inputsOf(member: Member, tape: MailboxTape | undefined) {
   };
 }
 
-/** The member of a host's run, with its surroundings; `tape` records its inputs. */
+/** Opens the member of a host's run, with its outbox. `tape` records its inputs. */
 export function openMember(
   stage: Ground,
   cluster: ClusterPlan,

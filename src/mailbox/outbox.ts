@@ -1,12 +1,12 @@
-// The packets that a host has to send, by link, within a budget of bytes per second: packets of a link wait in
-// order until the budget allows them. Without a budget they are sent at once.
+// A host's outgoing packets, with one queue and one budget of bytes per second for each link. Packets wait in order
+// until the budget allows them. Without a budget they are sent at once.
 import type { Network, Packet } from '../transport/network.ts';
 import { Budget } from './budget.ts';
 
 type OutboxOptions = {
   /** Budget of each link; undefined: no limit. */
   readonly bytesPerSecond: number | undefined;
-  /** Bytes that may be sent at once after a pause. Default: a tenth of a second's worth, and a packet. */
+  /** Bytes that may be sent at once after a pause. Default: 0.1 s of the budget, but at least 64 KiB. */
   readonly burstBytes?: number | undefined;
   readonly nowMs: () => number;
 };

@@ -1,14 +1,14 @@
-// Limits how often a host reports its clocks to the others. An exchange takes threads and links some time, however
-// little it carries, so short clocks are reported together, but never further apart than half the allowed lag. No
-// worker waits for a report: as soon as all workers of this host wait, everything is reported.
+// Limits how often a host reports its clocks to the others. Each exchange has a fixed cost in threads and links, so
+// short clocks are batched, up to half the staleness bound. Batching never blocks a worker: as soon as all workers of
+// this host wait, everything is reported.
 import type { Ground } from '../runtime/context.ts';
 
-/** Least time between two exchanges: more frequent ones cost more than they bring. */
+/** Minimum time between two exchanges. More frequent ones cost more than they gain. */
 const usualStrideMs = 2;
 const never = 0x7fff_ffff;
 
 export type Pace = {
-  /** True if the others are to hear of the finished clocks now. */
+  /** True if the finished clocks should be reported to the other hosts now. */
   isDue(): boolean;
   /** Time after which to call `isDue` again; undefined: workers call the mailbox when it is due. */
   readonly waitMs: number | undefined;
@@ -17,7 +17,7 @@ export type Pace = {
 export function openPace({ plan, control, nowMs }: Ground, strideMs: number = usualStrideMs): Pace {
   const { policy, lockStep, workers, cluster } = plan;
   const most = lockStep ? 1 : Math.floor(policy.staleness / 2);
-  // For early sending, workers call at every clock: links count as idle only while no clock ends.
+  // With early sending, workers notify at every clock, because links count as idle only while no clock ends.
   const usual = cluster?.sending.early === true ? 1 : most;
   let [toldClock, toldMs] = [0, nowMs()];
   const areWaiting = () => {

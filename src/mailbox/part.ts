@@ -29,7 +29,7 @@ export type Standing = {
   readonly waitsFor: number | undefined;
 };
 
-/** A part, as its event loop drives it. */
+/** The interface through which the event loop drives a part. */
 export type Part = {
   readonly finished: boolean;
   readonly waitingFor: string;
@@ -57,7 +57,7 @@ type Membership = {
   readonly tuning: MemberTuning;
 };
 
-/** The shorter of two times, if there is any. */
+/** The smaller of two optional times. */
 const leastOf = (a: number | undefined, b: number | undefined) =>
   a === undefined || b === undefined ? (a ?? b) : Math.min(a, b);
 
@@ -177,13 +177,13 @@ export function openPart(
   return open(stage, { cluster, network, tuning });
 }
 
-/** The request in a packet that asks rank 0 to end the run early, if it is one. */
+/** The code of the request, if the packet asks rank 0 to end the run early. */
 export function endingIn({ header }: Packet): number | undefined {
   const message = header as PeerMessage | RelayMessage;
   return message.kind === 'ending' ? message.code : undefined;
 }
 
-/** The reason in a packet with which rank `from` ends the run, if it is one. */
+/** The fault, if the packet says that rank `from` has failed. */
 export function faultIn(from: number, { header }: Packet): Fault | undefined {
   const message = header as PeerMessage | RelayMessage;
   if (message.kind !== 'fault') return undefined;

@@ -11,8 +11,8 @@ export type Payloads = readonly Uint8Array[];
 /** A host's tables, as the member uses them: store.ts. */
 export type MemberStore = {
   /**
-   * Takes the deltas of all finished clocks, by owner, and the changed rows of the own shard. An early cut takes
-   * some of them, the most important first; the last cut takes all.
+   * Takes the deltas of all finished clocks, by owner, and the changed rows of this host's shard. An early cut takes
+   * only some deltas, the most important first. The last cut takes all.
    */
   cut(how: { readonly early: boolean; readonly last: boolean }): Steps<{
     readonly parts: readonly Payloads[];
@@ -20,15 +20,15 @@ export type MemberStore = {
   }>;
   /** Takes the deltas of this clock by owner, in the order of partitions, for an ordered run. */
   cutOrdered(): Steps<{ readonly parts: readonly Payloads[]; readonly silent: boolean }>;
-  /** In an ordered run: clears own rows whose values the deltas of a clock replace, before these deltas are added. */
+  /** Ordered runs: clears this host's rows that a clock's deltas replace, before the deltas are added. */
   forget(): readonly TouchedRows[];
-  /** Adds the own deltas of this clock to the own rows, in an ordered run. */
+  /** Ordered runs: adds this host's deltas of this clock to the rows that it owns. */
   foldOwn(): Steps<readonly TouchedRows[]>;
-  /** Adds a batch's deltas to the own rows. */
+  /** Adds a batch's deltas to the rows that this host owns. */
   apply(payload: Uint8Array): readonly TouchedRows[];
   /** Current values of rows. */
   values(rows: readonly PushedRows[]): Steps<Payloads>;
-  /** Sets rows that others own, then adds own deltas on top. */
+  /** Sets rows that other hosts own, then adds this host's deltas on top. */
   install(payload: Uint8Array, from: number, replay: Payloads): void;
   /** Marks requested rows of `table` as fresh up to `clock`. */
   markFresh(table: number, rows: Int32Array, clock: number): void;
@@ -58,7 +58,7 @@ export type MemberControl = {
   wake(): void;
 };
 
-/** Clock of a cached row whose owner pushes every change: the row never needs another request. */
+/** The clock of a cached row whose owner pushes every change. Such a row never has to be requested again. */
 export const heldForGood = 0x7fff_fffe;
 
 /** Row numbers of a payload. */

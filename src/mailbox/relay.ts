@@ -1,13 +1,13 @@
-// A host's mailbox in a run of a scheduled program: the scheduler is on rank 0, workers are on all hosts, and their
-// messages pass here, with the bytes that they share.
+// A host's mailbox in a run of a scheduled program. It relays messages and shared bytes between the scheduler on rank 0
+// and the workers on all hosts.
 //
 //   scheduler ─ring─▶ ┌─────────┐ ══ shared, work, end ══▶ ┌─────────┐ ─ring─▶ worker
 //             ◀─ring─ │ rank 0  │ ◀═ shared, report ══════ │ rank r  │ ◀─ring─
 //                     └─────────┘                          └─────────┘
 //
-// Messages of a thread stay in order, so bytes are in place before the work that needs them. With more than two
-// hosts, the direct link between two of them may be slower than the way over rank 0. So a worker's report waits until
-// all ranks but 0 have confirmed the worker's bytes:
+// The messages of a thread stay in order, so bytes arrive before the work that needs them. With more than two hosts,
+// the direct link between two of them may be slower than the route through rank 0. So a worker's report is held until
+// every receiver other than rank 0 has confirmed the worker's bytes:
 //
 //   rank i ══ shared … flush ══▶ rank j ══ flushed ══▶ rank i ══ report ══▶ rank 0
 import { assert } from '../base/assert.ts';
@@ -34,9 +34,9 @@ import type { Standing } from './part.ts';
 type RelayPorts = {
   readonly cluster: ClusterPlan;
   readonly outbox: Pick<Outbox, 'send' | 'hasRoom' | 'waitMs'>;
-  /** Runs `write`, which stores shared bytes of other hosts. With a pipeline: only while no push copies such bytes. */
+  /** Runs `write`, which stores bytes from other hosts. With a pipeline it locks out pushes that copy such bytes. */
   exclusively(write: () => void): void;
-  /** The host's memory; `spaces` has the places of buffers and tables in it. */
+  /** The host's memory. `spaces` has the addresses of buffers and tables in it. */
   readonly memory: Uint8Array;
   readonly spaces: Spaces;
   /** Number of tables. They are the first spaces, and their sent bytes are counted. */
@@ -64,13 +64,13 @@ export class Relay {
   readonly bytesSent: number[];
   readonly #ports: RelayPorts;
   readonly #passing: readonly Passing[];
-  /** Reports for the scheduler, until its ring has room. */
+  /** Reports that wait for room in the scheduler's ring. */
   readonly #reports: Reported[] = [];
   /** Assignments that did not fit into a worker's ring yet, by worker of this host. */
   readonly #assigned: readonly Assignment[][];
   /** Rank 0: clocks of work that was assigned and not reported, oldest first, by worker. */
   readonly #out = new Map<number, number[]>();
-  /** Ranks that have not confirmed yet that they have the bytes of a worker, by worker. */
+  /** By worker: the ranks that have not yet confirmed that worker's shared bytes. */
   readonly #unflushed = new Map<number, Set<number>>();
   #clock = 0;
   #ended = false;
@@ -98,7 +98,7 @@ export class Relay {
     return this.#ended && handed && this.#ports.outbox.waitMs === undefined;
   }
 
-  /** Describes for the message of a timeout what this host waits for. */
+  /** Describes what this host waits for, for a timeout message. */
   get waitingFor(): string {
     for (const [worker, ranks] of this.#unflushed) {
       const [rank] = ranks;
@@ -126,7 +126,7 @@ export class Relay {
     return { clocks, waitsFor: busy.find((of) => of !== rank) };
   }
 
-  /** Called when something may go on: a ring has been written to, or a link has room. */
+  /** Called when progress may be possible: a ring has been written to, or a link has room. */
   pump(): void {
     if (this.#pumping) return;
     this.#pumping = true;
@@ -224,7 +224,7 @@ export class Relay {
     this.#send(0, { kind: 'report', worker, clock, partial: inHeader, pushMs }, payload);
   }
 
-  /** Sends a piece away: its receiver makes room for it first. */
+  /** Hands a piece over to another host, which is first told to allocate it. */
   *#pass({ to, space, bytes }: Passed): Passing {
     const { spaces } = this.#ports;
     yield* this.#room(to);
@@ -239,7 +239,7 @@ export class Relay {
     const { outbox, memory } = this.#ports;
     const packet: { parts: Placed[]; bytes: number } = { parts: [], bytes: 0 };
     const send = () => {
-      // The memory is not filled with zeros, since every byte is written.
+      // Not zero-filled, because every byte is overwritten.
       const payload = new Uint8Array(Buffer.allocUnsafeSlow(packet.bytes).buffer);
       let at = 0;
       for (const part of packet.parts) {
@@ -307,7 +307,7 @@ export class Relay {
     this.#handAssigned();
   }
 
-  /** Hands waiting assignments to the workers; a full ring takes them later. No more can wait than may be in flight. */
+  /** Hands queued assignments to workers whose rings have room. The queue is bounded by the work in flight. */
   #handAssigned(): void {
     let handed = false;
     this.#assigned.forEach((waiting, worker) => {

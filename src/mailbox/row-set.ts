@@ -1,6 +1,5 @@
-// A set of rows of one table: a bitmap with one bit for each row, and a second bitmap with one bit for each word of
-// the first that may have bits set. So the changed rows of a large table are found without reading all of the first
-// bitmap.
+// A set of rows of one table, as a two-level bitmap: one bit per row, and one summary bit per word that may have bits
+// set. The summary finds the changed rows of a large table without a scan of the whole bitmap.
 import { assert } from '../base/assert.ts';
 
 /** Rows in a compact form: a range, or numbers in any order. */

@@ -1,6 +1,5 @@
-// A run as the mailbox actor takes part in it: an event loop that passes the events of workers, links and time to
-// its part, the member of a data-parallel run or the relay of a scheduled one. It never computes longer than one
-// packet takes.
+// The mailbox actor's event loop for one run. It passes the events of workers, links and timers to its part: the member
+// of a data-parallel run, or the relay of a scheduled one. It never blocks for longer than one packet takes.
 //
 //   bell (workers)       ─┐
 //   packets (sockets)    ─┼──▶ part ──▶ outbox ──▶ links
@@ -30,10 +29,10 @@ export type MailboxSummary = {
 /** Pause after which links count as idle. */
 const idleMs = 2;
 
-/** The reason why a run ends here, and whether the others know it. */
+/** Why a run ends on this host, and where that came from: a local error, a peer's fault, or a lost link. */
 type End = { readonly fault: Fault; readonly from: 'here' | 'peer' | 'link' };
 
-/** Passes what comes over the links to the part. A failure there, or in `guarded`, ends the run. */
+/** Passes the link's events to the part. An error in them, or in anything run by `guarded`, ends the run. */
 function connect(part: Part, link: Link, { control, run }: { control: Control; run: number }) {
   let end: End | undefined;
   const guarded = (act: () => void) => {
@@ -77,7 +76,7 @@ export async function runMailbox(
   const { plan, control, arena, thread } = stage;
   const { cluster } = plan;
   if (cluster === undefined) return { clocks: 0, stopped: false, tableBytes: [] };
-  // This thread waits for threads and links: long work is no sign of an endless loop.
+  // Marks this thread as waiting, so that the watchdog does not take a long run for an endless loop.
   control.setActivity(thread, 'waitingForClocks');
   const part = openPart(stage, cluster, network);
   const bell = openBell(arena.i32, control);
@@ -97,7 +96,7 @@ export async function runMailbox(
         link.askEnd(code, cluster.run);
       }
       const { clocks, tableBytes } = part;
-      // Whoever has stopped the run tells the other hosts why; here the stop may have ended a wait for the table lock.
+      // Checked before errors: a stop may have aborted a wait for the table lock. Its caller informs the other hosts.
       if (control.stopped()) return { clocks, stopped: true, tableBytes };
       const end = endNow();
       if (end?.from === 'here') throw fromFault(end.fault);

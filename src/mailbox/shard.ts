@@ -1,5 +1,5 @@
-// The shard: the rows of the tables that a host owns, as a pure machine. It decides when a batch is applied, which
-// reads wait, and which rows are pushed to which host. The caller handles the bytes.
+// The shard is the set of table rows that a host owns, as a pure state machine. It decides when a batch is applied,
+// which reads wait, and which rows are pushed to which host. The caller handles the bytes.
 //
 //   host ── batch {epoch, clock} ──▶ owner     apply; rows become dirty for all hosts that hold them
 //   host ◀── values {clock, includes} ── owner     when the clocks of all others have advanced
@@ -16,9 +16,9 @@ import { VectorClock } from './vector-clock.ts';
 export type ShardTable = {
   readonly rows: number;
   readonly held: boolean;
-  /** True if a host caches a limited number of rows. At the end of the run it gets the last values of these rows only. */
+  /** True if hosts cache only a limited number of rows. At the end they get final values only for those rows. */
   readonly bounded?: boolean;
-  /** True if the owner does not just add deltas up, so that their sender needs the row back. */
+  /** True if the owner combines deltas with a reducer instead of adding them. The sender then needs the row back. */
   readonly reduced?: boolean;
 };
 
@@ -32,7 +32,7 @@ export type ShardConfig = {
   /** Pushes changed rows without waiting for clocks. */
   readonly asynchronous: boolean;
   readonly ordered: boolean;
-  /** Most batches that a client keeps. The shard confirms half as many at the latest, even if it has nothing to send. */
+  /** Maximum unconfirmed batches of a client. The shard confirms after half as many, even with nothing to send. */
   readonly epochsMax: number;
   /** Clocks of the run, unless it ends early. After the last, every host gets all rows that ever changed. */
   readonly clocks: number;
@@ -47,7 +47,7 @@ type Ask = {
 };
 
 export type ShardInput =
-  /** A part of a batch; `last` completes the batch. From the own rank: this host has cut a batch. */
+  /** A part of a batch; `last` completes the batch. If `from` is this rank, this host has cut a batch. */
   | {
       readonly kind: 'batch';
       readonly from: number;
@@ -95,7 +95,7 @@ export type ShardOutput =
       /** All hosts have finished: nothing more is pushed to `to`. */
       readonly final: boolean;
     }
-  /** Number of clocks of the slowest host that the own rows contain: reads on this host wait for it. */
+  /** This shard's rows contain `clock` clocks of every other host. Reads on this host wait for that. */
   | { readonly kind: 'clock'; readonly clock: number };
 
 type Holder = {
@@ -105,7 +105,7 @@ type Holder = {
   readonly parked: Ask[];
   pushedClock: number;
   pushedEpoch: number;
-  /** True while only some parts of a batch have arrived: values then cannot state which batches they contain. */
+  /** True while a batch has arrived only in part. Values cannot be pushed then: their `includes` would be wrong. */
   open: boolean;
   full: boolean;
   final: boolean;
@@ -142,7 +142,7 @@ export class Shard {
     for (const table of tables) this.addTable(table);
   }
 
-  /** Adds a table that nothing was written to yet. */
+  /** Adds a table that has not been written to yet. */
   addTable(table: ShardTable): void {
     this.#tables.push(table);
     this.#changed.push(new RowSet(table.rows));
@@ -182,12 +182,12 @@ export class Shard {
     }
   }
 
-  /** Number of clocks of the slowest host that the own rows contain. */
+  /** Number of clocks that this shard's rows contain from every host. */
   get clock(): number {
     return this.#clocks.min();
   }
 
-  /** All hosts have got their last values. */
+  /** True once all hosts have been sent their final values. */
   get finished(): boolean {
     return this.#others().every((to) => this.#holder(to).final);
   }
@@ -267,8 +267,7 @@ export class Shard {
   }
 
   /**
-   * Values to send now. To be called after the outputs of `batch` are carried out: only then the changed rows are
-   * known.
+   * The values to send now. Call it after the outputs of `batch` are carried out: only then are the changed rows known.
    */
   pushes(): readonly ShardOutput[] {
     return this.#others().flatMap((to) => this.#pushTo(to, false));
@@ -279,7 +278,7 @@ export class Shard {
     const isReduced = this.#tables[table]?.reduced === true;
     this.#holders.forEach((holder, to) => {
       if (to === this.#config.rank) return;
-      // The sender of the deltas has them in its cache; in an ordered run only the owner's sum counts.
+      // The sender already has its deltas in its cache. But in an ordered run, or with a reducer, it needs the result.
       if (to === from && !this.#config.ordered && !isReduced) return;
       const held = holder.held[table];
       const dirty = holder.dirty[table];
@@ -313,7 +312,7 @@ export class Shard {
     const finished = this.#clocks.min() >= this.#last;
     const ready = holder.parked.filter(({ required }) => clock >= required);
     const moved = clock > holder.pushedClock || includes > holder.pushedEpoch;
-    // A client keeps unconfirmed batches, and stops when it has too many.
+    // Confirms in time: a client keeps its unconfirmed batches, and stalls when it has too many.
     const confirms = includes >= holder.pushedEpoch + Math.ceil(epochsMax / 2);
     const changed = () => holder.dirty.some((rows) => !rows.isEmpty());
     const due =
@@ -385,7 +384,7 @@ function addHeld(dirty: RowSet, held: RowSet, list: RowList): void {
   });
 }
 
-/** Marks rows that the holder caches for the first time: it needs them if they ever changed. */
+/** Marks newly cached rows as dirty if they have ever changed, or all of them without `changed`. */
 function addMissing(dirty: RowSet, held: RowSet, list: RowList, changed?: RowSet): void {
   eachRow(list, (row) => {
     if (!held.has(row) && (changed?.has(row) ?? true)) dirty.add(row);

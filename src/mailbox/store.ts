@@ -1,5 +1,5 @@
-// A host's tables as its member uses them: cuts deltas out, applies those of others, installs values. It runs on
-// the mailbox thread; memory that workers may use meanwhile is under the table lock.
+// A host's tables as its member uses them: cuts out local deltas, applies other hosts' deltas, and installs values. It
+// runs on the mailbox thread, and takes the table lock for memory that workers may be using.
 import { assert } from '../base/assert.ts';
 import { createPrng } from '../base/prng.ts';
 import { rangeOf, type Range } from '../base/ranges.ts';
@@ -53,13 +53,13 @@ function rowsIn(
   return rows.length > 0 ? [{ table, rows: { rows } }] : [];
 }
 
-/** The rows of a table that host `owner` has. */
+/** The range of a table's rows that host `owner` owns. */
 const rowsOf =
   ({ size }: ClusterPlan, owner: number) =>
   (table: TablePlan) =>
     rangeOf(table.rows, size, owner);
 
-/** The parts of a store that its functions share. */
+/** State that the functions of a store share. */
 type Common = {
   /** Ranks of all hosts, in order. */
   readonly ranks: readonly number[];
@@ -83,8 +83,8 @@ function openCut(
   const { size, rank, replicas, sending } = cluster;
   const prng = createPrng(plan.seed, drawStream);
   /**
-   * Deltas of all tables for an owner. With a limit of bytes, each table is one step, as the rows to send are chosen
-   * among all of its rows.
+   * The deltas of all tables for an owner. With a byte limit, a table is not split into steps, because the rows to send
+   * are chosen from all of its rows.
    */
   function* deltasFor(owner: number, how: Cut): Steps<Payloads> {
     const payloads: Uint8Array[] = [];
@@ -109,7 +109,7 @@ function openCut(
   return ({ early, last }) =>
     lock.inSteps('write', function* () {
       const cutting = {
-        // The last cut leaves nothing behind: it includes the rounding errors that earlier cuts kept back.
+        // The last cut uses full precision, so that it includes the rounding errors that earlier cuts held back.
         encoding: last ? 'full' : sending.encoding,
         order: sending.order,
         ...(early && { bytesMax: earlyBytes }),
@@ -128,7 +128,7 @@ function openCut(
     });
 }
 
-/** Packs the values of own rows for hosts that cache them. */
+/** Packs the values of this host's rows for the hosts that cache them. */
 const openValues =
   ({ plan: { tables }, lock }: Ground, { place, count }: Common): MemberStore['values'] =>
   (pushed) =>

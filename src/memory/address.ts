@@ -1,12 +1,12 @@
 // Addresses in the shared memory: bytes from its start, up to 4 GiB. All arithmetic on addresses is here, except
 // adding an offset.
 //
-// An i32 shows an address above 2 GiB as a negative number, and operators like `& ~15`, `| 0` and `>>` make it one.
-// Kernels accept such an address, but an index computed from it is wrong.
+// Read as an i32, an address above 2 GiB is negative, and so is the result of `& ~15`, `| 0` or `>>` on it. Kernels
+// accept such an address, but an array index computed from it is wrong.
 import { assert } from '../base/assert.ts';
 import type { Arena } from './arena.ts';
 
-/** The next multiple of `step`, for sizes and addresses. */
+/** Rounds a size or an address up to a multiple of `step`. */
 export function align(bytes: number, step: number): number {
   return Math.ceil(bytes / step) * step;
 }

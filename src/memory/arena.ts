@@ -20,16 +20,16 @@ export type Arena = {
   readonly f32: Float32Array;
   readonly f64: Float64Array;
   /**
-   * Reserves `bytes` bytes, 16-byte aligned, and returns the byte offset. They are zero or hold old data. @throws
-   * ERR_LIMIT when the host's memory is full.
+   * Reserves `bytes` bytes, 16-byte aligned, and returns the byte offset. They may hold old data.
+   * @throws ERR_LIMIT if the host's memory is full
    */
   allocate(bytes: number): number;
   /**
-   * Makes bytes zero that `allocate` has returned and nobody has written to. Pages that were never handed out before are
-   * zero already: they are not touched, so they cost neither time nor room until somebody writes.
+   * Zeroes a fresh allocation. Pages that were never handed out before are already zero, and are skipped. So they cost
+   * neither time nor physical memory until they are written to.
    */
   clear(at: number, bytes: number): void;
-  /** Makes any bytes zero, many times as fast as `u8.fill`, which writes shared memory byte by byte. */
+  /** Zeroes any range, many times faster than `u8.fill`, which writes shared memory byte by byte. */
   wipe(at: number, bytes: number): void;
   /** Copies bytes, up to three times as fast as `u8.copyWithin`. The two places may overlap. */
   copy(to: number, from: number, bytes: number): void;
@@ -37,7 +37,7 @@ export type Arena = {
   mark(): number;
   /** Frees everything that was allocated after `mark`. Only the supervisor calls it, between runs. */
   release(mark: number): void;
-  /** Keeps the end of the memory free for the scratch of `loaders` loaders. 0 gives it back. @throws ERR_LIMIT if in use */
+  /** Reserves the end of the memory as scratch for `loaders` loaders; 0 frees it. @throws ERR_LIMIT if in use */
   reserveScratch(loaders: number): void;
 };
 
@@ -58,12 +58,12 @@ export function allocateCleared(arena: Arena, bytes: number): number {
   return at;
 }
 
-/** This thread's kernels that clear and copy the bytes of a memory, once it has any. */
+/** This thread's kernels for zeroing and copying, by memory. Set once the kernels are instantiated. */
 export const movers = new WeakMap<
   WebAssembly.Memory,
   Partial<Pick<Kernels, 'bytes_zero' | 'bytes_copy'>>
 >();
-/** Fewer bytes are not worth the call of a kernel. */
+/** Below this many bytes, a kernel call costs more than it saves. */
 const movedMin = 128;
 
 function wipeBytes({ u8, f64 }: Pick<Arena, 'u8' | 'f64'>, at: number, bytes: number): void {

@@ -28,7 +28,7 @@ export function arrayAt<T extends ArrayType>(
 export const arrayBytes = (type: ArrayType): number | undefined =>
   Object.hasOwn(arrayTypes, type) ? arrayTypes[type].BYTES_PER_ELEMENT : undefined;
 
-/** Name of the elements of `value`; undefined if it is no typed array, or one of another type. */
+/** Name of the element type of `value`; undefined if it is not a typed array of a supported type. */
 export function arrayTypeOf(value: unknown): ArrayType | undefined {
   const types = Object.entries(arrayTypes) as [ArrayType, (typeof arrayTypes)[ArrayType]][];
   return types.find(([, type]) => value instanceof type)?.[0];

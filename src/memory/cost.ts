@@ -1,4 +1,4 @@
-// Least work of a kernel call: see costs.ts.
+// Types for the minimum work of a kernel call: see costs.ts.
 import type { KernelName, NamedArguments } from './signatures.ts';
 
 export type Cost = {
@@ -6,7 +6,7 @@ export type Cost = {
   readonly bytes: number;
   /** Floating-point operations: a multiplication and an addition are two. */
   readonly operations: number;
-  /** Accesses to unpredictable places: a cache line each. */
+  /** Random accesses; each loads a cache line. */
   readonly loads?: number;
   /** Bytes that these accesses are spread over, if known. */
   readonly among?: number;
@@ -20,7 +20,7 @@ export type Data = {
   readonly address: (at: number) => number;
 };
 
-/** Costs of some kernels, by the names of their arguments. */
+/** Cost functions of some kernels. Each gets the kernel's arguments by name. */
 export type Costs = {
   readonly [K in KernelName]?: (
     args: NamedArguments<K> & { readonly result: number },

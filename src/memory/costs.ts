@@ -1,10 +1,10 @@
-// Cost of a kernel call, as a function of its arguments: the table of a profiled run compares it with the limits of
-// the machine. Kernels without an entry here are listed with their times alone.
+// The cost of a kernel call, as a function of its arguments. A profile compares it with the limits of the machine. For
+// kernels without an entry here, it lists only the time.
 //
 //   f32_dot: ({ n }) => ({ bytes: 8 * n, operations: 2 * n })
 //
-// A cost is the minimum that the result requires, not the work of the code: every value is read once, as if caches
-// were large enough. Costs that depend on the data, such as nonzeros, are counted in memory.
+// A cost is the minimum that the result requires, not the work that the code does: every value is read once, as if
+// caches were large enough. Costs that depend on the data, such as nonzeros, are counted by reading that data.
 import { classes } from './costs/classes.ts';
 import { clusters } from './costs/clusters.ts';
 import { factors } from './costs/factors.ts';

@@ -1,5 +1,5 @@
-// Guard zones: memory around a writable place that no kernel may write. They hold a pattern; changes in it after a
-// push tell on which side, and how far, a kernel went out of bounds.
+// Guard zones are memory around a buffer that no kernel may write to. They hold a pattern. If it has changed after a
+// push, it shows on which side, and how far, a kernel went out of bounds.
 //
 //   ▒▒▒▒▒▒▒ guard │ the place │ guard ▒▒▒▒▒▒▒
 import type { Arena } from './arena.ts';
@@ -8,7 +8,7 @@ import { align } from './address.ts';
 /** Bytes on each side. A multiple of 64 keeps places aligned. */
 export const guardBytes = 4096;
 
-/** As f32 a tiny number: adding anything to it changes it. */
+/** Read as f32, the pattern is a tiny number, so adding anything to it changes it. */
 const pattern = Buffer.alloc(guardBytes, 0xa5);
 
 export type Place = { readonly at: number; readonly bytes: number };
@@ -21,7 +21,7 @@ export function fence({ u8 }: Arena, { at, bytes }: Place): void {
 
 type Breach = { readonly side: 'before' | 'behind'; readonly bytes: number };
 
-/** Distance of the farthest write beside a place; undefined if there was none. */
+/** The side and distance of the farthest write outside a place; undefined if there was none. */
 export function breachOf({ u8 }: Arena, { at, bytes }: Place): Breach | undefined {
   const before = u8.subarray(at - guardBytes, at);
   const behind = u8.subarray(at + bytes, at + bytes + guardBytes);
@@ -46,7 +46,7 @@ export function guardedArena(arena: Arena): Arena {
   };
 }
 
-/** Guarded places that are all freed together, for the next push. */
+/** An allocator of guarded places. `clear` frees them all for the next push. */
 export function openPlaces(arena: Arena) {
   const chunkBytes = 2 ** 20;
   const chunks: Place[] = [];

@@ -1,8 +1,8 @@
-// Counts and times the kernels of a thread in a profiled run. The times lie in shared memory, so that the host can
+// Counts and times the kernel calls of a thread in a profiled run. The times are in shared memory, so that the host can
 // read them while the thread computes.
 //
-// Reading the clock takes longer than a short kernel. So only some calls of short kernels are timed, chosen at
-// random, and each stands for the calls since the one before it.
+// Reading the clock takes longer than a short kernel. So short kernels are sampled at random, and each timed call
+// stands for all calls since the previous sample.
 import { limits } from '../base/limits.ts';
 import type { Work } from '../wasm/facts.ts';
 import type { Cost } from './cost.ts';
@@ -15,7 +15,7 @@ export type CostOf = (args: readonly number[], result: number) => Cost;
 /** All calls of a kernel on one thread. */
 export type KernelTimes = {
   readonly name: string;
-  /** True if the kernel is of the program's own module. */
+  /** True if the kernel comes from the program's own module. */
   readonly own: boolean;
   readonly calls: number;
   readonly ms: number;
@@ -23,22 +23,22 @@ export type KernelTimes = {
   readonly cost: Work | undefined;
 };
 
-/** A form of a kernel that counts what its calls have to do, and takes several times as long. */
+/** An instrumented copy of a kernel that counts the work of its calls. It is several times slower. */
 export type Counting = {
   readonly call: Kernel;
   /** Work of the last call. */
   readonly work: () => Work;
 };
 
-/** Kernels that last longer are timed at each call: reading the clock takes less than 1 % of their time. */
+/** Kernels that take longer are timed at every call: reading the clock costs them less than 1 %. */
 const shortMs = 0.05;
-/** A call of a short kernel that lasts this long, and this many times the mean, was interrupted. */
+/** A short kernel's call counts as interrupted if it takes over `brokenMs`, and over `brokenTimes` × the mean. */
 const [brokenMs, brokenTimes] = [0.5, 20] as const;
-/** Most calls of a short kernel that one timed call stands for, on average. */
+/** Upper limit for the mean number of calls that one timed call stands for. */
 const skippedMax = 1000;
-/** Share of a kernel's time that computing costs may take, and that counting calls may. */
+/** Maximum overhead, as a fraction of a kernel's time: for computing costs, and for instrumented calls. */
 const [costsShare, countingShare] = [0.002, 0.01] as const;
-/** Calls that last longer are not counted: that would take seconds. */
+/** Kernels with longer calls are not instrumented: a call would take seconds. */
 const countedMs = 200;
 
 type Row = {
@@ -63,10 +63,10 @@ type Row = {
 export type Watched = {
   /** True if they are the program's own. */
   readonly own: boolean;
-  /** Place for the time of a kernel, the i-th export. */
+  /** The slot for the time of a kernel, which is the i-th export. */
   readonly slotOf: (name: string, i: number) => number;
   readonly costOf?: (name: string) => CostOf | undefined;
-  /** Opens the counting form of a kernel without a known cost. */
+  /** Opens the instrumented copy of a kernel that has no cost function. */
   readonly countingOf?: (name: string) => Counting | undefined;
 };
 
@@ -80,7 +80,7 @@ function clockMsOf(nowMs: () => number): number {
   return least;
 }
 
-/** Extrapolates to all calls: those that were not counted cost as much on average. */
+/** Extrapolates the cost of the counted calls to all calls. */
 function costOfAll(counted: Row['counted'], calls: number): Work | undefined {
   if (counted.calls === 0) return undefined;
   const each = calls / counted.calls;
@@ -108,7 +108,7 @@ function addWork({ counted }: Row, { bytes, operations, loads }: Work): void {
   counted.loads += loads;
 }
 
-/** True if the next call is to be counted. The first call never is: it tells how long a call takes. */
+/** True if the next call should be instrumented. The first never is: it measures how long a call takes. */
 const isCounted = ({ countingOf, calls, ms, countingMs }: Row): boolean =>
   countingOf !== undefined &&
   calls > 0 &&
@@ -125,7 +125,7 @@ export class KernelMeter {
   #totalMs = 0;
   #random = 1;
 
-  /** `slots`: place for the time of each kernel. */
+  /** `slots`: the array that accumulates each kernel's time. */
   constructor(slots: Float64Array, nowMs: () => number) {
     this.#slots = slots;
     this.#nowMs = nowMs;
@@ -171,7 +171,7 @@ export class KernelMeter {
     };
   }
 
-  /** The row of a kernel. Each run opens a new counting form: an old form works in memory that its run gave back. */
+  /** The row of a kernel. Each run opens a new instrumented copy, because an old one uses memory that was freed. */
   #open(name: string, i: number, { own, slotOf, costOf, countingOf }: Watched): Row {
     const key = `${name} ${own}`;
     const row =
@@ -186,7 +186,7 @@ export class KernelMeter {
     const from = this.#nowMs();
     const result = kernel(...args);
     const ms = Math.max(0, this.#nowMs() - from - this.#clockMs);
-    // An interruption of the thread hits this call, not all the calls that it stands for.
+    // An interruption affects only this call, so it is not multiplied by the calls that the sample stands for.
     const isBroken = ms > brokenMs && ms > brokenTimes * row.meanMs;
     const all = ms + (isBroken ? row.meanMs : ms) * (row.taken - 1);
     row.meanMs += (ms - row.meanMs) / 8;
@@ -195,7 +195,7 @@ export class KernelMeter {
     return result;
   }
 
-  /** Makes a call in its counting form. That form is slower, so the call is assumed to take as long as the others. */
+  /** Calls the instrumented copy. Since that is slower, the call is recorded with the mean time of the others. */
   #counted(kernel: Kernel, row: Row, args: readonly number[]): number {
     const from = this.#nowMs();
     row.counting ??= row.countingOf?.();

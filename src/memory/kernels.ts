@@ -1,5 +1,5 @@
 // Loads the kernels: chooses a build, compiles it once, and instantiates it for each thread over the shared memory.
-// A test compares the exports with the signature table, so threads need not.
+// A test checks the exports against the signature table, so no check is needed at run time.
 import { assert } from '../base/assert.ts';
 import { SystemError } from '../base/errors.ts';
 import { hasPackageFile, readPackageFile } from '../base/package-files.ts';
@@ -25,9 +25,9 @@ const relaxedSimd = () => WebAssembly.validate(RELAXED_PROBE);
 const hasVariant = (variant: KernelVariant) => hasPackageFile(fileOf(variant));
 
 /**
- * The variant to use. Fused multiply-add is faster, but rounds differently from machine to machine, so a run that
- * promises the same bits on every machine asks for `reproducible`. `relaxed`: whether the computing process has
- * relaxed SIMD; the default asks this process. `check`: assertions are wanted.
+ * Chooses the kernel variant. Fused multiply-add is faster, but rounds differently on different machines, so a run that
+ * promises the same bits everywhere sets `reproducible`. `relaxed`: whether the computing process has relaxed SIMD; by
+ * default this process is probed. `check`: use the build with assertions.
  */
 export function chooseVariant({
   reproducible,
@@ -63,8 +63,8 @@ type Instance = { readonly module: WebAssembly.Module; readonly kernels: Kernels
 const opened = new WeakMap<WebAssembly.Memory, Instance>();
 
 /**
- * The kernels over `memory`. `meter`: see MeterKernels. All users of a thread share one instance: kernels have no
- * state, and making an instance takes longer than the training of a small job.
+ * The kernels over `memory`. `meter`: see MeterKernels. All callers on a thread share one instance: kernels have no
+ * state, and creating an instance takes longer than training a small job.
  */
 export function instantiate(
   module: WebAssembly.Module,

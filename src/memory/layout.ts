@@ -1,6 +1,6 @@
-// The address map of a host's one shared WebAssembly memory. It is allocated at its full size at start (pages are
-// lazy) and never grown, because the typed arrays of every thread would keep the old length; every thread
-// instantiates the same kernels over it.
+// The address map of a host's one shared WebAssembly memory. It is allocated at full size at the start (pages are
+// lazy). It never grows, because the typed arrays of every thread would keep the old length. Every thread instantiates
+// the same kernels over it.
 //
 //   0        ┌─────────────────────────┐
 //            │ constants of kernels    │  data segments: ours below 32 KiB, a user's up to 64 KiB
@@ -11,7 +11,7 @@
 //            ├─────────────────────────┤
 //            │ arena                   │  data blocks, tables, delta logs: bump-allocated
 //            ├─ ─ ─ ─ ─ ─ ─ ─ ─ ─ ─ ─ ─┤
-//            │ scratch of loaders      │  limits.scratchBytes each, while they load; then the arena's, too
+//            │ scratch of loaders      │  limits.scratchBytes each, while they load; later part of the arena
 //   4 GiB    └─────────────────────────┘
 import { assert } from '../base/assert.ts';
 import { limits } from '../base/limits.ts';
@@ -22,7 +22,7 @@ const CONTROL_BYTES = 32 * 1024;
 /** Room for constants of users' kernels. */
 export const userConstants = { from: 32 * 1024, to: CONTROL_AT } as const;
 const ringsPerThread = 3;
-/** The positions of a ring, a cache line each, stand before its slots. */
+/** A ring's header, which comes before its slots. Each counter in it has its own cache line. */
 export const ringHeadBytes = 4 * LINE_BYTES;
 const ringStride = ringHeadBytes + limits.ringBytes;
 
@@ -32,8 +32,8 @@ export const controlLine = {
   stop: 0,
   /**
    * First free byte of the arena, in units of 16 bytes. Any thread allocates by atomic add. Cell 1: number of loaders
-   * that have their scratch at its end. Cells 2 and 3: the highest values that both have had: memory between them is
-   * zero.
+   * with scratch at the end of the memory. Cells 2 and 3: the high-water marks of cells 0 and 1. Memory between these
+   * marks is still zero.
    */
   arena: 1,
   /** Futex that every clock tick bumps; gates wait on it. */
@@ -42,7 +42,7 @@ export const controlLine = {
   lock: 3,
   /** Futex that is bumped when the lock is released. */
   unlocked: 4,
-  /** Clocks of the other hosts that the own shard contains. */
+  /** Clocks of the other hosts that this host's shard contains. */
   shardClock: 5,
   /** Counter that numbers the events of a recorded run, in the order in which they happen. */
   ticket: 6,
@@ -51,19 +51,19 @@ export const controlLine = {
    * cell 2: 1 when the program has acted on it.
    */
   ending: 7,
-  /** Lock of a checked run: one function of its program at a time; and the futex of its release. */
+  /** `bounds`: in a checked run, a lock that lets one program function run at a time. `unbound`: its futex. */
   bounds: 8,
   unbound: 9,
   /** In a profiled run: rank + 1 of the host that this one waits for; cell 1: its clock. */
   awaited: 10,
   /**
-   * Between passes whose state may be saved: the clock at which all workers may go on; cell 1: the last filing that the
-   * supervisor has carried out.
+   * The barrier between passes for checkpoints: the clock at which all workers may continue. Cell 1: the last filing
+   * request that the supervisor has carried out.
    */
   met: 11,
   /**
-   * Futex of the mailbox: bumped when it has something to do. Cell 1: 1 while it takes part in a run; cell 2: the last
-   * clock that it has told other hosts of; cell 3: the next one that it wants to be called for.
+   * Futex of the mailbox, bumped when it has work. Cell 1: 1 while it takes part in a run. Cell 2: the last clock that
+   * it has reported to other hosts. Cell 3: the next clock at which it wants to be woken.
    */
   calls: 12,
   /** First of `actorsMax` lines: finished clocks of actor a, workers first, then the scheduler. */
@@ -72,7 +72,7 @@ export const controlLine = {
   pushed: 144,
   /** First of `actorsMax` lines: activity of an actor, and how often it made progress. */
   state: 224,
-  /** First of `actorsMax` lines: number of granted wants of worker a; cell 1: its prefetches under way, a bit each. */
+  /** First of `actorsMax` lines: number of granted wants of worker a. Cell 1: bitmask of its pending prefetches. */
   granted: 304,
   /** First of `limits.tablesMax` lines: clocks of the other hosts that reads of a table see. */
   tableClocks: 384,
@@ -96,14 +96,14 @@ export type Layout = {
   readonly arenaAt: number;
 };
 
-/** Index into an Int32Array over the whole memory of cell `cell` of control line `line`. */
+/** The index of cell `cell` of control line `line`, in an Int32Array over the whole memory. */
 export function controlIndex(line: number, cell = 0): number {
   return (CONTROL_AT + line * LINE_BYTES) / 4 + cell;
 }
 
 /**
- * The map for `threadCount` actors: workers, scheduler, mailbox. `unused`: bytes before the rings that stay unused,
- * so that tests reach the addresses of a full memory.
+ * The map for `threadCount` actors: workers, scheduler, mailbox. `unused`: padding before the rings, which lets tests
+ * reach high addresses without filling the memory.
  */
 export function planLayout(
   threadCount: number,
@@ -128,7 +128,7 @@ export function ringAt(layout: Layout, thread: number, ring: Ring): number {
   return layout.ringsAt + (ringsPerThread * thread + ringOrder.indexOf(ring)) * ringStride;
 }
 
-/** End of the arena while `loaders` threads have scratch behind it. */
+/** End of the arena while `loaders` threads have scratch after it. */
 export function arenaEnd({ bytes }: Pick<Layout, 'bytes'>, loaders: number): number {
   return bytes - loaders * limits.scratchBytes;
 }

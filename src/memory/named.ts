@@ -1,8 +1,7 @@
-// Calls of kernels with their arguments by name. An object may have more than a kernel needs, so that several kernels
-// share it.
+// Calls kernels with named arguments. The object may have extra properties, so that several kernels can share it.
 import type { KernelName, Kernels, NamedArguments } from './signatures.ts';
 
-/** `table`: the arguments of some kernels in their order, as the build writes them. */
+/** `table`: the argument names of each kernel, in order, as the build generates them. */
 export const callsBy =
   <Name extends KernelName>(table: Readonly<Record<Name, readonly string[]>>) =>
   <K extends Name>(

@@ -1,6 +1,6 @@
-// State that is spread over hosts: it is cut into numbered pieces, of which each host has some, each in a room of its
-// memory. A directory in shared memory has their places. Workers make and drop pieces while the mailbox takes in
-// others, so a room is claimed by one atomic exchange.
+// State that is spread over hosts, as numbered pieces. Each host holds some of the pieces, each in a room: a reusable
+// buffer. A directory in shared memory maps pieces to rooms. Workers create and drop pieces while the mailbox receives
+// others, so a room is claimed with one atomic compare-exchange.
 //
 //   directory   { rooms, 0, 0, 0 } │ room of each piece + 1, or 0 │ rooms: { at, capacity, piece + 1, bytes }
 import { assert } from '../base/assert.ts';
@@ -14,16 +14,16 @@ export type Pieces = {
   /** Byte offset of a piece that is here. */
   at(piece: number): number;
   bytes(piece: number): number;
-  /** Bytes of the room that a piece is in. */
+  /** Capacity of the piece's room, in bytes. */
   room(piece: number): number;
   /**
-   * Makes a piece here and returns its byte offset; its memory is not cleared. `room`: bytes of the largest piece that
-   * may ever take its place, so that the room serves all of them.
+   * Creates a piece on this host and returns its byte offset. Its memory is not cleared. `room`: the size of the
+   * largest piece that may ever reuse this room.
    */
   make(piece: number, bytes: number, room?: number): number;
-  /** Makes a piece in memory that is there already, which no other piece will take, and returns its byte offset. */
+  /** Registers existing memory as a piece, and returns its byte offset. No other piece will reuse that memory. */
   lay(piece: number, bytes: number, at: number): number;
-  /** Changes the bytes of a piece within its room, for example while its content is packed. */
+  /** Changes the size of a piece within its room, for example while its content is packed. */
   resize(piece: number, bytes: number): void;
   /** Frees the room of a piece that is here. */
   drop(piece: number): void;
@@ -34,7 +34,7 @@ export type PiecesPlan = { readonly at: number; readonly count: number };
 
 const headWords = 4;
 const roomWords = 4;
-/** A room serves one piece at a time; rooms that became too small stay. */
+/** Maximum number of rooms: more than pieces, because rooms that became too small are never removed. */
 const roomsOf = (count: number) => 2 * count + 16;
 
 const words = (count: number) => headWords + align(count, 4) + roomWords * roomsOf(count);
@@ -80,7 +80,7 @@ function openRooms(arena: Arena, { at: directory, count }: PiecesPlan) {
     add,
     /** Takes a free room for a piece, or makes one that can later hold pieces of up to `largest` bytes. */
     take(piece: number, bytes: number, largest: number): number {
-      // A room with capacity 0 is not ready, so also an empty piece needs a byte.
+      // Capacity 0 marks a room that is not ready, so even an empty piece asks for one byte.
       const found = free(piece, Math.max(bytes, 1));
       if (found !== undefined) return found;
       const capacity = Math.max(bytes, 16, largest);

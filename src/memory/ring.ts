@@ -1,4 +1,4 @@
-// A mailbox within a host: a bounded ring of byte records in shared memory, one writer, one reader.
+// A message queue within a host: a bounded ring of byte records in shared memory, with one writer and one reader.
 //
 //   byte 0      head   next byte to read (free-running)     reader writes
 //   byte 64     tail   next byte to write (free-running)    writer writes
@@ -6,8 +6,8 @@
 //   byte 256 …  slots  record = u32 length, bytes, padded to 8; a record never wraps: a length of
 //                      −1 says "go on at the start"
 //
-// When it is full, `offer` returns false and the writer decides; refusals are counted, so that dropped records are
-// known. Waiting threads sleep on the control page's tick.
+// If the ring is full, `offer` returns false, and the writer decides what to do. Refusals are counted, so that dropped
+// records do not go unnoticed. Waiting threads sleep on the control page's tick.
 import { assert } from '../base/assert.ts';
 import { limits } from '../base/limits.ts';
 import type { Arena } from './arena.ts';
@@ -31,7 +31,7 @@ export function ringRefusals(arena: Arena, at: number): number {
   return Atomics.load(arena.i32, (at + 128) / 4);
 }
 
-/** True if the next messages fit, whatever their length. */
+/** True if the ring has room for another message of any legal length. */
 export function ringHasRoom({ i32 }: Arena, at: number): boolean {
   const used = (Atomics.load(i32, ringTail(at)) - Atomics.load(i32, at / 4)) >>> 0;
   return capacity - used >= 2 * padded(limits.messageBytesMax);

@@ -1,5 +1,5 @@
-// Types of the kernels, derived from the names and arguments that the build reads from assembly/. Dimensions come first,
-// then byte offsets. Every argument and result is a number; formulas and layouts stand above each kernel in assembly/.
+// Types of the kernels, derived from the names and arguments that the build reads from assembly/. Dimensions come
+// first, then byte offsets. Every argument and result is a number. Formulas and layouts are documented in assembly/.
 import type { kernelArguments } from './kernel-arguments.ts';
 
 type Signatures = typeof kernelArguments;

@@ -1,4 +1,4 @@
-// The part of WebAssembly that is used here. Library `dom` has it too, with a second `Worker` and a window.
+// The part of WebAssembly that is used here. TypeScript's `dom` library would also add a second `Worker` and a window.
 declare namespace WebAssembly {
   type MemoryDescriptor = { initial: number; maximum: number; shared?: boolean };
   class Memory {

@@ -1,4 +1,4 @@
-// Kernels of models with their arguments by name.
+// Calls the kernels of models with named arguments.
 import { callsBy } from '../memory/named.ts';
 import { modelArguments } from '../memory/model-arguments.ts';
 

@@ -1,5 +1,5 @@
-// Names, options and summaries of all models, without the code that trains them, for the command line. The build
-// (build/catalogue.mjs) replaces this module by its value, so that a command loads no model in order to read them.
+// Names, options and summaries of all models, for the command line. The build (build/catalogue.mjs) replaces this
+// module with its value, so that a command can read them without loading any model's code.
 import { auto } from './auto/model.ts';
 import type { AnyModel } from './registry.ts';
 import { loadModels } from './registry.ts';

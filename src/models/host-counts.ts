@@ -1,5 +1,5 @@
-// Counts of users, items or words, i32. Each worker counts a part of the data. Then the counts are added up from host
-// to host, and the last host to receive them is the scheduler's:
+// Distributed counting of users, items or words, in i32. Each worker counts a part of the data. The sums are then
+// passed from host to host, and end on the scheduler's host:
 //
 //   buffer `workerCounts`    counts of each worker of a host
 //   spread state `counts`    one piece: the sums
@@ -12,7 +12,7 @@ export function countBuffer({ hosts }: Pick<Setup<unknown>, 'hosts'>, bytes: num
   return { name: 'workerCounts', bytes: most * bytes };
 }
 
-/** Place of the counts of a worker of this host. */
+/** Address of the counts of a worker of this host. */
 function countsHere(
   { buffer, hosts }: Pick<Context<unknown>, 'buffer' | 'hosts'>,
   worker: number,
@@ -22,7 +22,7 @@ function countsHere(
   return buffer('workerCounts') + (worker - first) * bytes;
 }
 
-/** Place of a worker's own counts, which are 0 when it starts. */
+/** Zeroes the calling worker's counts, and returns their address. */
 export function openCounts(
   ctx: Pick<PushContext<unknown, unknown>, 'arena' | 'buffer' | 'hosts' | 'worker'>,
   bytes: number,
@@ -38,8 +38,8 @@ type Counting = Pick<
 >;
 
 /**
- * Adds the counts of a host's workers, `bytes` each, to the sums of later hosts, and passes the totals to the host
- * before.
+ * Adds the counts of a host's workers, `bytes` each, to the sums from higher ranks. Passes the totals on to the next
+ * lower rank.
  */
 export function addCounts(ctx: Counting, host: number, bytes: number): void {
   const { kernels, arena, hosts } = ctx;
@@ -54,7 +54,7 @@ export function addCounts(ctx: Counting, host: number, bytes: number): void {
   if (host > 0) ctx.pass('counts', 0, hosts[host - 1]!.first);
 }
 
-/** Brings the sums to the scheduler's host when all is counted, by the phase `addCounts`. */
+/** After counting, collects the sums on the scheduler's host by running the phase `addCounts` on each host. */
 export function* sumCounts<Answer>(
   ctx: Pick<Setup<unknown>, 'hosts' | 'workers'>,
 ): Walk<void, Answer> {

@@ -1,5 +1,5 @@
-// Programs that go over the rows of samples again and again. Workers map the rows of their partitions and add up
-// numbers. A schedule reads the sums, changes the inputs of the maps, and calls the next map.
+// A map-reduce framework for programs that make many passes over the rows. Workers map the rows of their partitions and
+// accumulate sums. A schedule reads the sums, updates the inputs of the maps, and calls the next map.
 //
 //   const sums = yield* rows.map('assign', 12, moved);      12 cells (f64), added over all partitions in
 //   kernels.kmeans_step(…, sums, …);                        their order: the same bits on any number of
@@ -26,22 +26,22 @@ import { align } from '../memory/address.ts';
 
 /** The arguments that describe rows to a kernel: storage, count, directory, columns, scale. */
 export type RowArguments = readonly [number, number, number, number, number];
-/** Returns where the values of the first of some rows begin, in a buffer of `perRow`. */
+/** Returns the address of the first row's values in the `perRow` buffer `name`. */
 type PlaceOf = (name: string) => number;
 
 export type PartitionRows = {
   readonly count: number;
   readonly at: PlaceOf;
-  /** Place of the partition's sums, f64 cells, 0 at first. */
+  /** Address of the partition's sums: f64 cells, initially 0. */
   readonly sums: number;
-  /** Place of private memory: the buffer for an unpacked row, and the program's `work` bytes. */
+  /** Address of the thread's private memory: a buffer for an unpacked row, and the program's `work` bytes. */
   readonly work: number;
-  /** Calls `call` with the rows of one in `parts` parts, about a millisecond's work at a time. */
+  /** Calls `call` with the rows of part `part` of `parts`, in chunks of about a millisecond's work. */
   each(
     which: { readonly part?: number; readonly parts?: number },
     call: (rows: RowArguments, at: PlaceOf, weights: number) => void,
   ): void;
-  /** Place of the rows' weights, f64; 0: all rows weigh the same. */
+  /** Address of the rows' weights, f64; 0 if all rows weigh the same. */
   readonly weights: number;
   /** Shuffles the rows, and their weights in the data, permanently. */
   shuffle(): void;
@@ -66,7 +66,7 @@ export type Given<Map> = Map extends (ctx: never, rows: never, given: infer G) =
 /** Operations of a schedule on all rows. */
 export type AllRows<M> = {
   /**
-   * Runs a map that adds up `cells` f64 cells over all rows. Returns the place of the sums, valid until the next map.
+   * Runs a map that sums `cells` f64 cells over all rows. Returns the address of the sums, valid until the next map.
    */
   map<Name extends keyof M & string>(
     name: Name,
@@ -83,7 +83,7 @@ export type AllRows<M> = {
   ): Stepping<Call, void, void>;
 };
 
-/** Bytes of buffers, by name. Three names are reserved, as every program has buffers of these names. */
+/** Buffer sizes in bytes, by name. Three names are reserved for the buffers that every program has. */
 type Sizes = Readonly<Record<string, number>> & {
   readonly directory?: never;
   readonly sums?: never;
@@ -94,7 +94,7 @@ type Parts<Options, Shape, M extends Maps<Options, Shape>> = {
   readonly name: string;
   /** Returns the sizes that the other parts of the program receive. */
   shape(setup: Setup<Options>): Shape;
-  /** Buffers with bytes for each row. Only the host that has the row sees them. */
+  /** Per-row buffers, with their bytes per row. Only the host that has a row sees its bytes. */
   perRow(shape: Shape): Sizes;
   /** Buffers that all threads of a host share. */
   buffers(shape: Shape): Sizes;
@@ -114,14 +114,14 @@ type Parts<Options, Shape, M extends Maps<Options, Shape>> = {
   ): Stepping<Call, void, void>;
 };
 
-/** Maps that every program has. Their names cannot be those of a program's own maps, which are words. */
+/** Built-in maps. The brackets keep their names from clashing with a program's own maps. */
 const [opening, drawing] = ['(open)', '(draw)'];
 
 const chunkRows = 512;
 /** Bytes of a partition's sums: whole cache lines, so that no two threads write to the same one. */
 const lineBytes = (cells: number) => align(cells, 8) * 8;
 
-/** Rows to draw: for each, its partition, the part of the random number that is left there, and where the row goes. */
+/** Rows to draw: for each, its partition, the remainder of the random number within it, and the destination offset. */
 type Drawn = {
   readonly weights: string;
   readonly buffer: string;
@@ -214,7 +214,7 @@ function rowsOf(
   };
 }
 
-/** Buffers that every program has, and those with bytes for each row. */
+/** The buffers that every program has, plus its per-row buffers. */
 function buffersFor(setup: Setup<unknown>, perRow: Sizes, cells: number): readonly BufferSpec[] {
   const data = setup.data as Samples;
   return [
@@ -233,7 +233,7 @@ function openOwn(ctx: Context<unknown>, work: number): Own {
   };
 }
 
-/** Clears the partition's sums; returns their place. */
+/** Zeroes the partition's sums, and returns their address. */
 function clearSums({ arena, buffer }: Context<unknown>, partition: number, cells: number): number {
   const bytes = lineBytes(cells);
   const sums = buffer('sums') + partition * bytes;
@@ -243,7 +243,7 @@ function clearSums({ arena, buffer }: Context<unknown>, partition: number, cells
 
 type Once<Options> = {
   readonly name: string;
-  /** Buffers with bytes for each row. */
+  /** Per-row buffers, with their bytes per row. */
   perRow(setup: Setup<Options>): Sizes;
   /** Number of cells that are added up: `totalsOf` (contract/run.ts) reads 8 at most. */
   readonly sums: number;
@@ -271,7 +271,7 @@ export function mapRows<Options, Shape, M extends Maps<Options, Shape>>(
 ): Program<Options, Call, Own, State, void> {
   function runMap(ctx: PushContext<Options, Own>, { map, cells, given, first, last }: Call): void {
     const shape = parts.shape(ctx);
-    // Once for all partitions: a copy of the context takes as long as a small partition's rows.
+    // Copies the context once for all partitions: a copy takes as long as mapping a small partition.
     const [own, perRow] = [{ ...ctx, shape }, parts.perRow(shape)];
     for (let partition = first; partition < last; partition++) {
       const rows = rowsOf(ctx, partition, clearSums(ctx, partition, cells), perRow);

@@ -1,6 +1,6 @@
-// Moments of the columns over the rows of all hosts, by the rows' weights: the number of nonzero values, their sum
-// and the sum of their squares. Every host reads its own rows. In the first clock each partition adds up its rows; in
-// the second clock each partition adds up the sums of all partitions, for a share of the columns.
+// Weighted column moments over the rows of all hosts: the number of nonzero values, their sum, and the sum of their
+// squares. Every host reads its own rows. In the first clock each partition sums its rows. In the second, each
+// partition adds up the sums of all partitions for a share of the columns.
 import { together } from '../base/together.ts';
 import { rangeOf } from '../base/ranges.ts';
 import type { Samples } from '../data/dataset.ts';
@@ -11,10 +11,10 @@ import { bufferBytes, type Sketched } from './contract/needs.ts';
 import { cellsOf, runHere } from './contract/run.ts';
 import { partitionRows, storageCode, unpackBytes, weightsAt } from './rows.ts';
 
-/** f64 cells of a column, as in assembly/data.ts. In messages between hosts, the last cell is the column's number. */
+/** f64 cells per column, as in assembly/data.ts. In messages between hosts, the last cell holds the column index. */
 const momentCells = 4;
 const numberCell = 3;
-/** Number of partitions. It is small for very many columns, as each partition has sums of all columns. */
+/** Number of partitions. It is small for very wide data, because each partition keeps sums for all columns. */
 const partitionsOf = { narrow: 16, wide: 2, wideColumns: 4096 } as const;
 /** Rows of one kernel call, which takes a few milliseconds. */
 const chunkRows = 4096;
@@ -86,7 +86,7 @@ export type ColumnMoments = {
   squares(column: number): number;
 };
 
-/** Returns only the cells of columns with nonzero values here: of very many columns, the rows of a host may have few. */
+/** Keeps only the columns that have nonzero values on this host. In very wide data these may be few. */
 function packed(cells: Float64Array): Float64Array {
   let used = 0;
   for (let at = 0; at < cells.length; at += momentCells) if (cells[at] !== 0) used += 1;
@@ -121,7 +121,7 @@ export async function momentsOf(session: Session, data: Samples): Promise<Column
   });
   const of = (cell: number) => (column: number) => cells[column * momentCells + cell] ?? 0;
   const [count, squares] = [of(0), of(2)];
-  // Sparse rows may store zeros, as in the column of weights while a model is trained.
+  // Sparse rows may store explicit zeros, as in the weight column during training.
   return { count: (column) => (squares(column) > 0 ? count(column) : 0), sum: of(1), squares };
 }
 
@@ -142,8 +142,8 @@ export async function spreadOf(session: Session, data: Samples) {
 }
 
 /**
- * Columns with a unit: dates and numbers, even if all of them are 0 or 1. Truth values, categories, words and marks
- * of missing cells have no unit.
+ * The columns that have a unit: dates and numbers, even if all values are 0 or 1. Booleans, categories, words and
+ * missing-value indicators have none.
  */
 export function measuredColumns({ schema, columns }: Samples): readonly number[] {
   if (schema === undefined) return Array.from({ length: columns }, (_, j) => j);
@@ -152,8 +152,8 @@ export function measuredColumns({ schema, columns }: Samples): readonly number[]
 }
 
 /**
- * True for words and for the columns of sparse files. A table with many categories is stored as sparse, too, but has
- * columns of different scales.
+ * True if all columns share one scale: words, and the columns of sparse files. A table with many categories is also
+ * stored as sparse, but its columns have different scales.
  */
 export const isOfOneScale = ({ storage, schema }: Samples): boolean =>
   storage === 'csr' && (schema?.features.some(({ kind }) => kind === 'words') ?? true);
@@ -172,7 +172,7 @@ export function columnScales(
   return scales;
 }
 
-/** Returns the places of two vectors, f32: the factors of the columns (`columnScales`), and their means. */
+/** Returns the addresses of two f32 vectors: the column factors (`columnScales`), and the column means. */
 export async function scalesOf(
   session: Session,
   data: Samples,
@@ -193,7 +193,7 @@ const unitsApart = 100;
 
 /** With fewer columns than this, similar deviations do not show that all columns have the same unit. */
 export const sameUnitMin = 16;
-/** Share of the columns with the smallest, and with the largest deviations, that is left out of the comparison. */
+/** This fraction of the columns is trimmed from each end of the sorted deviations before they are compared. */
 const extremes = 0.05;
 
 /** True if all columns are numbers with similar standard deviations, which suggests that they have the same unit. */
@@ -205,7 +205,7 @@ export function areOfOneUnit(data: Samples, deviations: Float64Array): boolean {
   return most <= unitsApart * least && measuredColumns(data).length === data.columns;
 }
 
-/** Warns that columns of large numbers dominate a model, if their units seem to differ. `remedy`: advice. */
+/** Warns that columns with large values dominate a model, if the units seem to differ. `remedy`: advice. */
 export function tellOfScales(
   { warn, world }: Session,
   data: Samples,

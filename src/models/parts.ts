@@ -21,7 +21,7 @@ export type Shares = readonly (readonly number[])[];
 export const itemsOf = ({ first, last }: Range): readonly number[] =>
   Array.from({ length: last - first }, (_, i) => first + i);
 
-/** The parts of a host, consecutive ones; a host may have none. */
+/** The range of parts that a host has. It may be empty. */
 export function hostParts({ hosts, workers }: Cast, parts: number, host: number): Range {
   const { first, last } = hosts[host]!;
   return { first: rangeOf(parts, workers, first).first, last: rangeOf(parts, workers, last).first };
@@ -42,7 +42,7 @@ export const onParts = ({ workers }: Cast, parts: number): Shares =>
 export const everywhere = ({ hosts }: Cast, count: number): Shares =>
   hosts.flatMap(({ first, last }) => ranges(count, last - first).map(itemsOf));
 
-/** The number of each host, or of host `only`, for the host's first worker. */
+/** Gives each host's first worker one item: the host's number. With `only`, just on that host. */
 export const onHosts = ({ hosts }: Cast, only?: number): Shares =>
   hosts.flatMap(({ first, last }, host) => {
     const own = only === undefined || only === host ? [host] : [];
@@ -105,7 +105,7 @@ export function* runPhase<Answer>(
   return answers.flat();
 }
 
-/** `runPhase` for the phases of a program, by their names and with what they are given. */
+/** `runPhase`, typed with the names and arguments of a program's phases. */
 export type Run<Phases, Answer = void> = <Name extends keyof Phases & string>(
   phase: Name,
   shares: Shares,
@@ -125,7 +125,7 @@ export function* inFlight<T, Answer>(
   return found;
 }
 
-/** The functions of a program that follow from its phases and its schedule. */
+/** Builds the functions of a program from its phases and its schedule. */
 export const phased = <Options, State, Answer = void>(
   phases: Readonly<
     Record<string, (ctx: PushContext<Options, State>, item: number, given: never) => Answer>

@@ -10,13 +10,13 @@ export type Stepping<Work, Answer, T> = Generator<readonly Work[], T, readonly A
 
 type Crew = Pick<ScheduleContext<unknown, unknown>, 'partitions' | 'workers' | 'hosts'>;
 
-/** Shares a phase over all partitions out, each on a worker of the host that has its rows. */
+/** Divides the partitions of a phase among the workers, each partition on the host that has its rows. */
 export function sharesOf<Phase>(
   { partitions, workers, hosts }: Crew,
   phase: Phase,
 ): readonly Shared<Phase>[] {
   const most = hosts.length > 1 ? workers : Math.min(workers, partitions);
-  // V8 takes several times as long to spread phases of many shapes.
+  // `Object.assign`, because a spread of objects with many shapes is several times slower in V8.
   return ranges(partitions, most).map((own) => Object.assign({}, phase, own));
 }
 
@@ -29,8 +29,8 @@ export function* onEveryPartition<Phase, Answer = void>(
 }
 
 /**
- * The worker's part of each phase for a partition, and the buffers that it writes for the scheduler, a part for each
- * partition.
+ * For each phase: `run` processes one partition, and `writes` names the buffers that it writes for the scheduler. Each
+ * of these has a part per partition.
  */
 type Parts<Ctx> = Readonly<
   Record<
@@ -39,7 +39,7 @@ type Parts<Ctx> = Readonly<
   >
 >;
 
-/** Carries out a worker's share of a phase, and shares what it has written. `bytes`: size of a part, by buffer. */
+/** Runs a worker's share of a phase, and shares what it wrote. `bytes`: size of a partition's part, by buffer. */
 export function carryOut<Ctx extends Pick<Sharing, 'share'>>(
   ctx: Ctx,
   phases: Parts<Ctx>,

@@ -1,4 +1,4 @@
-// Rows as points: each row's columns as f32, centred and scaled. assembly/models/neighbours.ts describes the layout.
+// Converts rows to points: dense f32, centred and scaled. assembly/models/neighbours.ts describes the layout.
 // Every host does this for all of its rows.
 import type { Samples } from '../data/dataset.ts';
 import { defineProgram, type PartitionWork, type PushContext } from '../program/program.ts';
@@ -7,7 +7,7 @@ import { partitionRows, unpackBytes, storageCode } from './rows.ts';
 
 /** Number of rows that are read at once, and compared with some points before the next rows are read. */
 export const chunkRows = 64;
-/** Places of the columns' centres and scales. */
+/** Addresses of the columns' centres and scales. */
 export type Scaling = { readonly centres: number; readonly scales: number };
 
 /** Writes rows to `to`, centred and scaled. */
@@ -40,7 +40,7 @@ export function visitChunks(
 }
 
 type PlaceOptions = Scaling & {
-  /** Number of points that lie before these rows. */
+  /** Number of points that come before these rows. */
   readonly before: number;
 };
 

@@ -39,6 +39,6 @@ export function unpackBytes(data: Samples, extra: number): number {
   return align(2 * (data.columns + 16) * 4 + extra, 16);
 }
 
-/** True if a list of the nonzero values takes less memory than a byte for each column, and is faster to add up. */
+/** True if a list of the nonzero values is smaller than one byte per cell. It is then also faster to sum. */
 export const isMostlyZeros = ({ storage, rows, columns, nonzeros, spill }: Samples): boolean =>
   storage === 'csr' && spill === undefined && columns < 2 ** 24 && 8 * nonzeros < rows * columns;

@@ -1,4 +1,4 @@
-// Takes some rows of a data set as a data set of their own. Rows in memory are copied; rows in a file stay there.
+// Takes a subset of a data set's rows as a new data set. Rows in memory are copied; spilled rows stay on disk.
 import type { Corpus, Dataset, Ratings, SampleBlock, Samples, Target } from '../data/dataset.ts';
 import { cutSamples } from '../data/rows/cut.ts';
 import type { RowFacts } from '../judging/splits.ts';
@@ -6,7 +6,7 @@ import type { Arena } from '../memory/arena.ts';
 import { rangeOf } from '../base/ranges.ts';
 import { truthOf } from './contract/evaluate.ts';
 
-/** Finds the block of each row, and the row's number in that block. */
+/** Finds the block of each row, and the row's index in that block. */
 function* placesOf<Block>(
   blocks: readonly Block[],
   countOf: (block: Block) => number,
@@ -84,7 +84,7 @@ export function hideColumn(
   return () => places.forEach((place, i) => (cells[place] = values[i]!));
 }
 
-/** Copies the targets and entries of rows. `valuesOf`: place of the entries' values in a block; absent for dense rows. */
+/** Copies the targets and sparse entries of rows. `valuesOf`: address of a block's values; absent for dense rows. */
 function takeEntries<Block extends Pick<SampleBlock, 'target' | 'rowStart' | 'index'>>(
   { i32, u8, allocate }: Arena,
   places: readonly { readonly block: Block; readonly at: number }[],
@@ -219,12 +219,12 @@ export function takePart<Data extends Dataset>(
 }
 
 /**
- * Least number of pieces that the rows of a file are divided into. There are many, so that a random share of the
- * pieces has rows from all of the file.
+ * Minimum number of pieces that spilled rows are divided into. It is large, so that a random sample of the pieces has
+ * rows from all over the file.
  */
 const piecesLeast = 4096;
 
-/** Successive rows of a block. `first`: the number of the first of them among this host's rows. */
+/** Consecutive rows of a block. `first`: the index of the first one among this host's rows. */
 type Piece = { readonly first: number; readonly block: SampleBlock };
 
 function piecesOf(arena: Arena, data: Samples): readonly Piece[] {
@@ -241,7 +241,7 @@ function piecesOf(arena: Arena, data: Samples): readonly Piece[] {
   });
 }
 
-/** Makes a data set of some pieces. Their numbers stay in the file. */
+/** Makes a data set from some pieces. Their values stay in the file. */
 function takePieces({ i32, allocate }: Arena, data: Samples, pieces: readonly Piece[]): Samples {
   const sum = (of: (block: SampleBlock) => number) =>
     pieces.reduce((all, { block }) => all + of(block), 0);
@@ -266,7 +266,7 @@ function takePieces({ i32, allocate }: Arena, data: Samples, pieces: readonly Pi
   };
 }
 
-/** The parts that a data set can be divided into: rows, or pieces of a file. `take`: a data set of some parts. */
+/** The units that a data set is split by: rows, or pieces of a spill file. `take` makes a data set from some. */
 export type Division<Data> = {
   readonly facts: RowFacts;
   take(some: ArrayLike<number>): Data;

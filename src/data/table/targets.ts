@@ -1,9 +1,9 @@
-// Several columns to predict: --label price,rent. They are read as columns behind the features, and then put aside:
+// Multiple targets: --label price,rent. They are read as extra columns after the features, and then moved out:
 //
 //     file     price  age  city  rent        rows in memory    age  city=Oslo  city=Rome │ price  rent
 //                                                              └──── features ────────┘   └ targets ┘
 //
-// Later files may lack some of them.
+// Files that are read later may lack some of the targets.
 import { refuse, SystemError } from '../../base/errors.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { SampleBlock, Samples, Target } from '../dataset.ts';
@@ -18,7 +18,7 @@ import { placeOf, widthOf, type FeatureColumn, type Schema, type TargetColumn } 
 import type { LoadedSamples, SamplesOptions, KindOf } from '../load/sample-options.ts';
 import { changeBlocks } from '../rows/file-blocks.ts';
 
-/** Fields of several columns to predict, in the order of their names; empty for a single column. @throws ERR_CONFIG */
+/** Field indices of the targets, in the order they are named; empty for a single target. @throws ERR_CONFIG */
 export function fieldsOf(
   columns: readonly Named[],
   { label = 'last', several = false }: Pick<SamplesOptions, 'label' | 'several'>,
@@ -34,7 +34,7 @@ export function fieldsOf(
   throw new SystemError('ERR_CONFIG', `--label names a column twice: ${twice}`);
 }
 
-/** @throws ERR_CONFIG if a label names other columns than the model predicts */
+/** @throws ERR_CONFIG if `label` names columns that the model does not predict */
 export function checkTargets(
   targets: readonly TargetColumn[],
   columns: readonly Named[],
@@ -51,12 +51,12 @@ export function checkTargets(
 }
 
 export type Seen = {
-  /** Facts of the column: `column` has its numbers, `listed` all of its texts. */
+  /** Statistics of the column: `column` for its numbers, `listed` with all its distinct texts. */
   readonly column: ColumnFacts;
   readonly listed: ColumnFacts;
 };
 
-/** True for numbers that stay distinct as f32: these classes are read as numbers, so that 1 and 1.0 are one class. */
+/** True if the classes are numbers that stay distinct as f32. They are then read as numbers, so 1 equals 1.0. */
 function areNumbers(classes: readonly string[]): boolean {
   return (
     classes.every(isNumber) &&
@@ -64,7 +64,7 @@ function areNumbers(classes: readonly string[]): boolean {
   );
 }
 
-/** @throws ERR_DATA for numbers in a column of texts, and for too many classes */
+/** @throws ERR_DATA if a numeric target contains texts, or if there are too many classes */
 export function judgeTarget(
   { column, listed }: Seen,
   to: number,
@@ -100,7 +100,7 @@ export const allColumns = ({ features, targets = [] }: Schema): readonly Feature
 export const widthsOf = ({ features }: Pick<Schema, 'features'>): number =>
   features.reduce((sum, feature) => sum + widthOf(feature), 0);
 
-/** Converts the cells of a target to classes, or leaves numbers. */
+/** Returns a function that maps a target's cell to its class index. Numeric targets pass unchanged. */
 function converter({ kind, categories }: TargetColumn): (cell: number) => number {
   if (categories === undefined) return (cell) => cell;
   if (kind === 'code') return (cell) => (Number.isNaN(cell) ? -1 : cell);
@@ -108,7 +108,7 @@ function converter({ kind, categories }: TargetColumn): (cell: number) => number
   return (cell) => places.get(cell) ?? -1;
 }
 
-/** Removes the cells from column `first` on from a block, and passes them to `put`, but not the zeros of sparse rows. */
+/** Removes columns `first` and above from a block, and passes their cells to `put`. Sparse zeros are skipped. */
 function takeCells(
   { i32, f32, u8 }: Arena,
   { storage, stride }: Samples,
@@ -144,7 +144,7 @@ function takeCells(
   return { ...block, nonzeros: to - i32[starts]! };
 }
 
-/** Moves the targets, read as columns behind the features, to their own places. `present`: fields of the file. */
+/** Moves the targets from the last columns into arrays of their own. `present`: the fields that the file has. */
 export async function takeTargets(
   arena: Arena,
   data: LoadedSamples,

@@ -1,4 +1,4 @@
-// Means of columns, also by the weights of the rows: missing cells are filled with them.
+// Column means, optionally weighted by row. They fill in missing cells.
 import type { Samples } from '../dataset.ts';
 import type { Session } from '../load/session.ts';
 import { ofOwnRows } from '../load/shares.ts';
@@ -14,10 +14,10 @@ import { sumOf, upTo } from '../lists.ts';
 
 export type PlacedRows = Pick<Samples, 'rows' | 'blocks' | 'storage' | 'columns' | 'stride'>;
 
-/** Numbers that a thread adds up at once: about a millisecond. */
+/** Values that a thread sums in one step: about a millisecond of work. */
 const SUMMED_VALUES = 1 << 22;
 
-/** The schema with other means; a column without one keeps its own. */
+/** The schema with new means. A column keeps its old mean if the new one is not finite. */
 const meansOf = (
   schema: Schema,
   meanOf: (feature: FeatureColumn, i: number) => number,
@@ -29,7 +29,7 @@ const meansOf = (
   }),
 });
 
-/** The schema of a training set with the means of its columns, which have a number in each cell. */
+/** Adds the column means to the schema of a training set in which every cell is a number. */
 async function withPlainMeans(
   session: Session,
   schema: Schema,
@@ -57,7 +57,7 @@ async function withPlainMeans(
   return meansOf(schema, ({ to }) => sumOf(hosts, (host) => host[to] ?? 0) / all);
 }
 
-/** By column, Σ weight · number and Σ weight of the missing cells, then Σ weight of all rows; over all hosts. */
+/** Sums over all hosts. Per column: Σ weight · value, and Σ weight of missing cells. Last: Σ weight of all rows. */
 async function weightedSums(
   session: Session,
   rows: PlacedRows,
@@ -80,15 +80,15 @@ async function weightedSums(
   return (await ofOwnRows(session, [...own])).reduce(add, new Float64Array(size));
 }
 
-/** The column of a table with the weights of its rows; −1: none. */
+/** Index of the column that holds the row weights, or −1. */
 export function weightsIn(probe: Probe, { rowColumns }: SamplesOptions): number {
   const name = rowColumns?.['weights'];
   return name === undefined ? -1 : findColumn(namedColumns(shapeOf(probe)), name, 'weights');
 }
 
 /**
- * The schema of a training set with the means of its columns, and the last date of each column of dates. `weights`:
- * the column by which the rows count in means. Missing cells must still be NaN.
+ * Adds the column means, and the latest date of each date column, to the schema of a training set. `weights`: the
+ * column of row weights. Missing cells must still be NaN.
  */
 export async function withMeans(
   session: Session,

@@ -1,12 +1,12 @@
-// Cells of tables that are written for other programs, by RFC 4180.
+// Quotes and escapes CSV cells for other programs, following RFC 4180.
 
 const number = /^[+-]?(\d+([.,]\d*)?|[.,]\d+)(e[+-]?\d+)?$/i;
 
-/** Spreadsheets compute a cell that begins so; full-width signs count for some of them. */
+/** True if a spreadsheet would evaluate the cell as a formula. Some also accept full-width signs. */
 const isFormula = (text: string) =>
   /^[=@\t\r\n＝＠]/.test(text) || (/^[+\-＋－]./s.test(text) && !number.test(text));
 
-/** `raw`: a cell stays as it is, even if a spreadsheet takes it for a formula. `separator`: stands between cells. */
+/** `raw`: do not escape a cell that a spreadsheet would take for a formula. */
 export function csvCell(text: string, raw: boolean, separator = ','): string {
   const safe = !raw && isFormula(text) ? `'${text}` : text;
   const isQuoted = /["\r\n]|^\s|\s$/.test(safe) || safe.includes(separator);

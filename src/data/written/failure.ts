@@ -1,7 +1,7 @@
 // Explains why a file cannot be written, with accurate advice.
 import { SystemError, type ErrorCode } from '../../base/errors.ts';
 
-/** A reason without `next` has a single remedy: another place. */
+/** `next` is advice that comes before "name another place". */
 type Reason = readonly [code: ErrorCode, why: string, next?: string];
 
 const reasons: Readonly<Record<string, Reason>> = {
@@ -21,8 +21,8 @@ const reasons: Readonly<Record<string, Reason>> = {
 };
 
 /**
- * The error for a file that cannot be written. `what`: the file as the user named it, such as `--out model`;
- * `elsewhere`: how to name another place. A `SystemError` is returned as it is.
+ * The error for a file that cannot be written. `what`: the file as the user named it, such as `--out model`.
+ * `elsewhere`: advice on how to choose another location. A `SystemError` is returned unchanged.
  */
 export function writeFailure(
   what: string,
@@ -36,7 +36,7 @@ export function writeFailure(
   return new SystemError(code, `${what} cannot be written: ${why}\n${remedy}`, { cause });
 }
 
-/** For files that a job needs while it works, in `folder`, which the system chose. */
+/** The error for a temporary file that cannot be written in `folder`, the system's temporary folder. */
 export function temporaryFailure(folder: string, cause: unknown): SystemError {
   const elsewhere = 'name another folder in the environment variable TMPDIR';
   return writeFailure(`a temporary file in ${folder}`, cause, elsewhere);

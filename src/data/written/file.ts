@@ -1,5 +1,5 @@
-// Files that are whole or not there: written beside their place to the last byte, flushed to the disk, and renamed
-// into place. The previous file stays until then.
+// Atomic file writes: the content goes to a temporary file next to the target, is flushed to disk, and is renamed into
+// place. The previous file stays intact until then.
 import { fsync, rmSync, type Stats } from 'node:fs';
 import { mkdir, open, realpath, rename, rm, stat, type FileHandle } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
@@ -11,17 +11,17 @@ type Piece = string | Uint8Array;
 
 export type WholeFile = {
   write(piece: Piece): Promise<void>;
-  /** Moves the file to its place, or to another one in the same folder. */
+  /** Renames the file to its target path, or to `place` in the same folder. */
   finish(place?: string): Promise<void>;
-  /** Removes all traces; after `finish` it does nothing. */
+  /** Deletes the temporary file. Does nothing after `finish`. */
   discard(): Promise<void>;
 };
 
-/** Removals to run if this process ends before they are cancelled. */
+/** Cleanup callbacks to run when this process exits. */
 const unfinished = new Set<() => void>();
 let listening = false;
 
-/** `remove` runs if the process ends first; returns a function that cancels it. */
+/** Registers `remove` to run at process exit. Returns a function that cancels it. */
 export function onEarlyExit(remove: () => void): () => void {
   if (!listening) process.once('exit', () => unfinished.forEach((one) => one()));
   listening = true;
@@ -32,15 +32,15 @@ export function onEarlyExit(remove: () => void): () => void {
 async function writeAll(file: FileHandle, piece: Piece): Promise<void> {
   const bytes = typeof piece === 'string' ? Buffer.from(piece) : piece;
   for (let done = 0; done < bytes.length;) {
-    // A disk that is nearly full takes a part, and reports the reason only at the next write.
+    // On a nearly full disk a write is partial, and only the next write reports the error.
     done += (await file.write(bytes, done, bytes.length - done)).bytesWritten;
   }
 }
 
-/** Not the handle's own `sync`: handles of Yarn's plug'n'play have none that works. */
+/** Used instead of `FileHandle.sync`, which does not work under Yarn Plug'n'Play. */
 const sync = promisify(fsync);
 
-/** Some file systems cannot flush, and Node's permission model never lets it: these errors are ignored. */
+/** Flush errors to ignore: some file systems cannot flush, and Node's permission model never allows it. */
 const unflushed = new Set(['EINVAL', 'ENOTSUP', 'ENOSYS', 'EPERM', 'ERR_ACCESS_DENIED']);
 
 async function flush({ fd }: FileHandle): Promise<void> {
@@ -49,7 +49,7 @@ async function flush({ fd }: FileHandle): Promise<void> {
   });
 }
 
-/** The entry of a renamed file reaches the disk with its folder. Windows opens no folders. */
+/** A rename is durable only once the folder is flushed. Windows cannot open folders, so it skips this. */
 async function flushFolder(path: string): Promise<void> {
   const folder = await open(path, 'r').catch(() => undefined);
   if (folder === undefined) return;
@@ -59,7 +59,7 @@ async function flushFolder(path: string): Promise<void> {
 
 const busyMs = 2_000;
 
-/** Renames over an existing file. Windows refuses while a reader or a virus scanner has it open. */
+/** Renames over an existing file. Retries on Windows, which refuses while a reader or virus scanner has it open. */
 export async function replaceFile(from: string, to: string): Promise<void> {
   const giveUpMs = performance.now() + busyMs;
   for (;;) {
@@ -75,7 +75,7 @@ export async function replaceFile(from: string, to: string): Promise<void> {
   }
 }
 
-/** Writes a file where it is: a device, a pipe, or a file in a folder that takes no new one. */
+/** Writes in place, not atomically: for a device, a pipe, or a file in a folder that is not writable. */
 function openInPlace(file: FileHandle): WholeFile {
   return {
     write: (piece) => writeAll(file, piece),
@@ -117,7 +117,7 @@ async function openBeside(target: string, old: Stats | undefined): Promise<Whole
 }
 
 async function openAt(path: string): Promise<WholeFile> {
-  // A link stays one: its file is replaced.
+  // Follows a symbolic link, so that its target is replaced and the link stays.
   const target = await realpath(path).catch(() => resolve(path));
   const old = await stat(target).catch(() => undefined);
   if (old !== undefined && !old.isFile()) return openInPlace(await open(target, 'w'));
@@ -132,7 +132,7 @@ async function openAt(path: string): Promise<WholeFile> {
   }
 }
 
-/** Errors name `what` as not writable, with the reason. @throws ERR_CONFIG, ERR_LIMIT */
+/** Opens a file for an atomic write. `what` names it in error messages. @throws ERR_CONFIG, ERR_LIMIT */
 export async function openWhole(path: string, what: string): Promise<WholeFile> {
   refuseAddress(path, what, 'write a file, and copy it: aws s3 cp FILE ADDRESS');
   const told = <T>(work: Promise<T>) =>
@@ -147,7 +147,7 @@ export async function openWhole(path: string, what: string): Promise<WholeFile> 
   };
 }
 
-/** Writes `pieces`, or nothing. @throws ERR_CONFIG, ERR_LIMIT; errors of the pieces' maker */
+/** Writes all of `pieces` or nothing. @throws ERR_CONFIG, ERR_LIMIT, and whatever the iterator throws */
 export async function writeWhole(
   path: string,
   what: string,
@@ -163,8 +163,8 @@ export async function writeWhole(
 }
 
 /**
- * Makes a folder and those above it; returns the first that was not there. mkdir's own `recursive`
- * calls a read-only file system "no such file", and never ends below /proc.
+ * Creates a folder and its parents, and returns the first one created. Avoids mkdir's `recursive`, which reports a
+ * read-only file system as "no such file" and loops forever under /proc.
  */
 export async function makeFolder(path: string): Promise<string | undefined> {
   const isThere = async () => (await stat(path).catch(() => undefined))?.isDirectory() === true;
@@ -176,7 +176,7 @@ export async function makeFolder(path: string): Promise<string | undefined> {
     const parent = dirname(path);
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT' || parent === path) throw error;
     const first = await makeFolder(parent);
-    // Others may make the same folder at the same time, as the hosts of a run do.
+    // Another process, such as another host of the run, may create the same folder at the same time.
     const isOurs = await mkdir(path).then(
       () => true,
       async (late: unknown) => {

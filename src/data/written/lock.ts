@@ -1,6 +1,6 @@
-// A lock for a place that one run at a time writes to: a file there, made by an exclusive open, which works on
-// network file systems, too. A lock without its process is void: whoever finds the file checks whether the owner
-// still runs or, if the owner is on another machine, whether the file is still being updated.
+// A lock file for a location that only one run may write to. It is created by an exclusive open, which also works on
+// network file systems. A lock is stale if its owner has ended. On the same machine that is checked by process id,
+// otherwise by whether the owner still touches the file.
 import { randomUUID } from 'node:crypto';
 import { readFileSync, readlinkSync, rmSync } from 'node:fs';
 import { link, open, readFile, rename, rm, utimes } from 'node:fs/promises';
@@ -14,16 +14,16 @@ import { onEarlyExit } from './file.ts';
 export type Holder = {
   readonly run: string;
   readonly pid: number;
-  /** Start time of the process, as the system counts it; null if it is unknown. */
+  /** Start time of the process, in the system's clock ticks; null if unknown. */
   readonly started: string | null;
   readonly machine: string;
-  /** Containers of one machine do not see each other's processes. */
+  /** PID namespace: containers on one machine do not see each other's processes. */
   readonly space: string | null;
 };
 
 export type Lock = { release(): void };
 
-/** Start time of a process, field 22 of Linux' stat: a process number may be used again, with another start time. */
+/** Start time of a process, field 22 of /proc/PID/stat. It tells apart processes that reuse a process id. */
 const startOf = (pid: number): string | null => statOf(pid)?.[19] ?? null;
 
 /** This process as the holder of a lock. */
@@ -35,13 +35,13 @@ export const myself = (): Holder => ({
   space: attempt(() => readlinkSync('/proc/self/ns/pid')) ?? null,
 });
 
-/** Contents of a lock; empty while the lock is being made. */
+/** Parses a lock file. The result is empty while the file is still being written. */
 function parse(text: string): Partial<Holder> {
   const found = attempt(() => JSON.parse(text) as Partial<Holder> | null);
   return typeof found === 'object' && found !== null ? found : {};
 }
 
-/** The time of the last update. A network file system asks its server when a file is opened. */
+/** The file's modification time. Opening the file makes a network file system refresh it from the server. */
 async function beatOf(path: string): Promise<number | undefined> {
   const file = await open(path, 'r').catch(() => undefined);
   if (file === undefined) return undefined;
@@ -50,7 +50,7 @@ async function beatOf(path: string): Promise<number | undefined> {
   return mtimeMs;
 }
 
-/** Waits for an update of the file. Clocks of two machines are not compared. */
+/** True if the modification time changes before the timeout. This avoids comparing the clocks of two machines. */
 async function beats(path: string): Promise<boolean> {
   const first = await beatOf(path);
   for (let waited = 0; waited < limits.lockSilenceMs; waited += limits.lockBeatMs / 4) {
@@ -72,7 +72,7 @@ async function lives(path: string, { pid, started, machine, space }: Partial<Hol
   return beats(path);
 }
 
-/** Removes a dead run's lock. If several processes find it, one removes it, and none removes a fresh one. */
+/** Removes a stale lock. If several processes race, only one removes it, and a fresh lock is put back. */
 async function bury(path: string, dead: Partial<Holder>): Promise<void> {
   const aside = `${path}-${randomUUID()}`;
   await rename(path, aside).catch(() => undefined);
@@ -115,12 +115,12 @@ async function make(path: string, own: Holder): Promise<boolean> {
   }
 }
 
-/** Id of the run that has the lock; null if none has it. */
+/** Id of the run that holds the lock, or null. */
 export async function runOf(path: string): Promise<string | null> {
   return parse(await readFile(path, 'utf8').catch(() => '')).run ?? null;
 }
 
-/** True if a run that still lives has the lock. */
+/** True if a live run holds the lock. */
 export async function isHeld(path: string): Promise<boolean> {
   const text = await readFile(path, 'utf8').catch(() => undefined);
   return text !== undefined && (await lives(path, parse(text)));
@@ -128,7 +128,7 @@ export async function isHeld(path: string): Promise<boolean> {
 
 const triesMax = 10;
 
-/** Takes the lock, or returns its holder. @throws the file system's error when no file can be made there */
+/** Takes the lock, or returns its holder. @throws the file system's error if the file cannot be created */
 export async function takeLock(path: string): Promise<Lock | Partial<Holder>> {
   const own = myself();
   let holder: Partial<Holder> = {};

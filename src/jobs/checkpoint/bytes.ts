@@ -1,8 +1,8 @@
-// The state of a run as bytes.
+// Serialises the state of a run.
 //
 //   u32 length of the head · head, JSON: { clock, partitions, hosts, pass, random, state, parts: { name: bytes } } · the parts
 //
-// JSON has no infinities, no −0 and no arrays of doubles: they stand there as { "$": … }.
+// JSON has no infinities, no −0 and no Float64Array, so these are written as { "$": … }.
 import { SystemError } from '../../base/errors.ts';
 import type { Kept, Plain } from '../../program/passes.ts';
 
@@ -50,7 +50,7 @@ type Head = Omit<Kept, 'state' | 'parts'> & {
   readonly parts: Readonly<Record<string, number>>;
 };
 
-/** Its bytes, piece by piece: parts are not copied. */
+/** The serialised state as a list of buffers, so that the parts are not copied. */
 export function piecesOf({ state, parts, ...rest }: Kept): readonly Uint8Array[] {
   const sizes = Object.fromEntries(
     Object.entries(parts).map(([name, bytes]) => [name, bytes.length]),

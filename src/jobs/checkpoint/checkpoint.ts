@@ -1,11 +1,11 @@
-// Saves the state of a training while it lasts, and resumes it when the same training begins again.
+// Checkpoints: saves the state of a training while it runs, and resumes from it when the same training restarts.
 //
-//   begins   reads the states in the folder; refuses those of another training
-//   lasts    writes a state at a time, in the background; a newer one replaces one that waits
-//   ends     removes them all, unless it was cut short
+//   start    reads the states in the folder; rejects states of a different training
+//   during   writes one state at a time, in the background; a newer state replaces a queued one
+//   end      removes all states, unless the training was stopped early
 //
-// With several hosts rank 0 reads and writes states, and sends the others the parts that they need. Parts of large
-// states are files that each host writes and reads itself: state-files.ts.
+// With several hosts, rank 0 reads and writes the states, and sends the others the parts that they need. For large
+// states, each host writes and reads its own part files: see state-files.ts.
 import { existsSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { SystemError, toFault } from '../../base/errors.ts';
@@ -35,33 +35,33 @@ import { defaultsIn, differencesOf, identityOf, type Identity } from './identity
 
 export type Checkpoint = {
   readonly keeping: Keeping;
-  /** Says when the next state is saved. */
+  /** Requests a message to the user when the next state has been saved. */
   announce(): void;
-  /** `isWhole`: the training has its result, and needs no state any more. */
+  /** `isWhole`: the training has finished, so its states can be removed. */
   end(isWhole: boolean): Promise<void>;
 };
 
 type SavedJob = TrainJob & { readonly checkpoint: NonNullable<TrainJob['checkpoint']> };
 
-/** The facts about a saved state that every host gets. `parts`: their names. */
+/** The description of a saved state that is sent to every host. `parts`: the names of its parts. */
 type Told = Omit<SavedState, 'identity'> & { readonly parts: readonly string[] };
 
-/** The state that was found in the folder when the job began, on all hosts. */
+/** The states found in the folder at the start of the job, as every host knows them. */
 export type Begun = {
-  /** The hosts of the job. The rows are shared out as they were when the states were written. */
+  /** The hosts of the job, with the partitions that they had when the states were written. */
   readonly world: World;
   readonly states: readonly Told[];
-  /** For rank 0: the training that the states belong to. */
+  /** Only on rank 0: the identity of the training that wrote the states. */
   readonly identity: Identity | undefined;
-  /** Options of that training that were not given. */
+  /** The default values that this training used for options that were not given. */
   readonly defaults: Readonly<Record<string, unknown>>;
-  /** The model to begin with, where the states were of another version. */
+  /** The model to warm-start from, if the states were written by another version. */
   readonly from: string | undefined;
-  /** Lets another training have the folder. */
+  /** Releases the lock on the folder. */
   leave(): void;
 };
 
-/** The part of a state for hosts other than rank 0: in a scheduled run its head, as the scheduler distributes the rest. */
+/** The state as sent to other ranks. For a scheduled run only the head: the scheduler distributes the rest. */
 const shownTo = (kept: Kept): Kept =>
   kept.state === null ? kept : { ...kept, state: null, parts: {} };
 
@@ -81,15 +81,15 @@ async function tellAll(talk: Talk, own: readonly SavedState[]): Promise<readonly
 }
 
 /**
- * Partitions by which the hosts share out the rows, to go on from a state. A run on one host may have had fewer than its
- * job: several hosts take over its number if it is enough for them.
+ * The number of partitions to resume with. A single-host run may have used fewer than its job had. Its number is kept
+ * if that gives every worker at least one.
  */
 function partitionsAfter({ partitions, kept }: Told, { threads }: World): number {
   const workers = threads.reduce((sum, own) => sum + own, 0);
   return kept.hosts === 1 && kept.partitions >= workers ? kept.partitions : partitions;
 }
 
-/** Keeps other trainings from the folder of a job's states. @throws ERR_CONFIG when one is there already */
+/** Locks the checkpoint folder. @throws ERR_CONFIG if another training holds the lock */
 async function reserveStates(directory: string): Promise<Lock> {
   const lock = await takeLock(join(directory, lockName));
   if ('release' in lock) return lock;
@@ -99,7 +99,7 @@ async function reserveStates(directory: string): Promise<Lock> {
   throw new SystemError('ERR_CONFIG', `${rule}\nwait until it has ended, or name another folder`);
 }
 
-/** Reads the states of a job before its data. @throws ERR_CONFIG, ERR_LIMIT, ERR_CHECKPOINT */
+/** Reads the job's saved states, before its data is read. @throws ERR_CONFIG, ERR_LIMIT, ERR_CHECKPOINT */
 export function findStates(
   job: SavedJob,
   { world, hooks }: { readonly world: World; readonly hooks: JobHooks },
@@ -116,10 +116,10 @@ export function findStates(
         if (checkpoint.fresh) await removeStates(folder);
         return readStates(folder, {
           passOver: (text) => hooks.onEvent({ kind: 'warning', text }),
-          // Files in a bucket are not checked: an upload is whole, or absent.
+          // Files in a bucket need no check, because uploads are atomic.
           check: async ({ files, folder: own }) =>
             isS3(directory) || !files ? undefined : checkFiles({ folder: own, files }),
-          // The folder of a bucket's states is soon gone.
+          // Not for a bucket: its local folder is temporary, so a copy of the model would be lost.
           replace: async (state) =>
             !isS3(directory) && (await keepEnded(job, { directory: folder, state })),
         });
@@ -171,14 +171,14 @@ function savedText({ pass }: Kept, directory: string): string {
 
 type About = Omit<StateCard, 'identity'>;
 
-/** Facts about the state that the job goes on from. */
+/** Facts about the state that the job resumes from. */
 const begunWith = ([state]: Begun['states']) => ({
   hosts: state?.kept.hosts,
   hasAllColumns: state !== undefined && state.occurring !== true,
 });
 
 /**
- * Files of large states. All hosts write them together, while the run waits, and rank 0 then has their names for the
+ * Part files of large states. All hosts write them together while the run waits. Rank 0 then records their names in the
  * state.
  */
 function openStateFiles(
@@ -197,7 +197,7 @@ function openStateFiles(
     },
     of: (run: number, saved: Told | undefined): StateFiles => ({
       async save(held) {
-        // The number of the next state is known when those before it are there.
+        // Waits for earlier states to be written, because the next state's number depends on them.
         await idle();
         written = await together(world, 'state files', async (talk) => {
           const crew = { arena, rank, talk };
@@ -213,7 +213,7 @@ function openStateFiles(
   };
 }
 
-/** Writes one state after the other; of the states that arrive meanwhile, only the latest waits. */
+/** Writes states one at a time. If several arrive during a write, only the latest is queued. */
 function openWriter(write: (kept: Kept, card: About) => Promise<void>) {
   let waiting: readonly [Kept, About] | undefined;
   let busy: Promise<void> | undefined;
@@ -230,7 +230,7 @@ function openWriter(write: (kept: Kept, card: About) => Promise<void>) {
       busy ??= work();
     },
     idle: async () => busy,
-    /** Everything is written, or dropped. */
+    /** Waits for the writes to finish. `drop`: discards the queued state. */
     async end(drop: boolean): Promise<void> {
       if (drop) waiting = undefined;
       await busy;
@@ -238,7 +238,7 @@ function openWriter(write: (kept: Kept, card: About) => Promise<void>) {
   };
 }
 
-/** A model without passes, or with very long ones, is told of: nothing is saved meanwhile. */
+/** Warns if no state is saved for a long time, as with very long passes or none. Returns a cancel function. */
 function warnLate({ model }: TrainJob, everyMs: number, hooks: JobHooks): () => void {
   const text = `--checkpoint: no state is saved yet; ${model} has one after a pass, if at all`;
   const warn = () => hooks.onEvent({ kind: 'warning', text });
@@ -246,7 +246,7 @@ function warnLate({ model }: TrainJob, everyMs: number, hooks: JobHooks): () => 
   return () => clearTimeout(timer);
 }
 
-/** What the runs of a job get: each the state that it goes on from, if there is one. */
+/** Gives each run of the job its state to resume from, if any, and the functions to save new ones. */
 function openRuns(
   { states }: Begun,
   files: ReturnType<typeof openStateFiles>,
@@ -280,7 +280,7 @@ function openRuns(
   };
 }
 
-/** For a host other than rank 0: it goes on with the others, and writes files of large states alone. */
+/** The checkpoint of a rank other than 0: it resumes with the others, and writes only part files of large states. */
 const followStates = (begun: Begun, files: ReturnType<typeof openStateFiles>): Checkpoint => ({
   keeping: openRuns(begun, files, {
     everyMs: Infinity,
@@ -292,10 +292,10 @@ const followStates = (begun: Begun, files: ReturnType<typeof openStateFiles>): C
 });
 
 type Means = {
-  /** The variant that the host computes with. */
+  /** The host's kernel variant. */
   readonly kernels: string;
   readonly hooks: JobHooks;
-  /** Fewest partitions of the model. */
+  /** The model's minimum number of partitions. */
   readonly partitions: number | undefined;
   readonly arena: Arena;
 };
@@ -320,7 +320,7 @@ export async function openCheckpoint(
   let [failed, isAwaited] = [false, false];
   const fail = (thrown: unknown) => {
     const { code, message } = toFault(thrown);
-    // A run that has lost a host says so itself.
+    // A lost host is reported by the run itself.
     const isKnown = failed || hooks.signal.aborted || world.rank > 0 || code === 'ERR_PEER_LOST';
     if (!isKnown) hooks.onEvent({ kind: 'warning', text: message });
     failed = true;
@@ -346,7 +346,7 @@ export async function openCheckpoint(
       found: (saved) => hooks.onEvent({ kind: 'facts', text: goingOn(saved, named) }),
       keep(kept, of) {
         const own = kept.filed && files.take();
-        // They could not be written.
+        // Skips the state if its part files could not be written.
         if (kept.filed && own === undefined) return;
         isSaved();
         const written = new Date().toISOString();

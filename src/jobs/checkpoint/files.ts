@@ -1,10 +1,10 @@
 // States of runs on disk. A file has a line of JSON, then the state:
 //
-//   run-R-N.state   the N-th state of the R-th run of its job; of each run the last two are kept
-//   run-R-N.parts   files with parts of it, if it is large: see state-files.ts
+//   run-R-N.state   the N-th state of the job's R-th run; the last two states of each run are kept
+//   run-R-N.parts   folder with the parts of a large state: see state-files.ts
 //
-// A file is whole or not there. One that was damaged later is passed over, for the check sum in its first line
-// does not fit; so is one of a later version.
+// Files are written atomically. A file is skipped if it does not match the checksum in its first line, or if it has a
+// later format.
 import { createHash } from 'node:crypto';
 import { cp, readdir, readFile, rm, rmdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -19,7 +19,7 @@ import { decodeKept, piecesOf } from './bytes.ts';
 import type { Identity } from './identity.ts';
 import type { StateFile } from './state-files.ts';
 
-/** States that have files of their own are refused by versions that read whole ones alone. */
+/** A state with part files has format 2, so that versions which cannot read part files reject it. */
 const [formatVersion, filedVersion] = [1, 2];
 
 /** The head of a state file. */
@@ -27,9 +27,9 @@ export type StateCard = {
   /** Number of the run in its job, from 0, and its program. */
   readonly run: number;
   readonly program: string;
-  /** Partitions by which the rows of the job were shared out. */
+  /** Number of partitions that the job's rows were divided into. */
   readonly partitions: number;
-  /** Columns that no row has were left out: earlier versions kept them. */
+  /** True if columns that occur in no row were left out. States of earlier versions include them. */
   readonly occurring?: boolean | undefined;
   readonly identity: Identity;
   readonly written: string;
@@ -37,7 +37,7 @@ export type StateCard = {
   readonly files?: readonly StateFile[] | undefined;
 };
 
-/** `folder`: of its files. */
+/** `folder`: the folder of its part files. */
 export type SavedState = StateCard & { readonly kept: Kept; readonly folder: string };
 
 type Head = StateCard & {
@@ -48,14 +48,14 @@ type Head = StateCard & {
 
 const named = /^run-(\d+)-(\d+)\.state$/;
 export const isState = (name: string): boolean => named.test(name);
-/** Left by a process that was killed while it wrote. */
+/** Temporary files left by a process that was killed during a write. */
 const unfinished = /^run-\d+-\d+\.state\.new-/;
 const nameOf = (run: number, number: number) => `run-${run}-${number}.state`;
 /** The folder with the files of a state. */
 export const folderOf = (name: string): string => name.replace(/state$/, 'parts');
 const folders = /^run-\d+-\d+\.parts$/;
 
-/** The check sum of a state, and of what its first line says of its files. */
+/** The checksum of a state, including the list of its part files. */
 function sumOf(pieces: readonly Uint8Array[], files: StateCard['files']): string {
   const hash = createHash('sha256');
   if (files !== undefined) hash.update(JSON.stringify(files));
@@ -74,16 +74,17 @@ async function list(directory: string): Promise<readonly Found[]> {
   return found.sort((a, b) => a.run - b.run || b.number - a.number);
 }
 
-/** Name of the copy among the states. */
+/** Name of the subfolder that holds the copy of the model: see `keepEnded`. */
 export const copied = 'model';
 
-/** Longest time by which the last state may be younger than the model: states are written in the background. */
+/** How much newer than the model the last state may be. States are written in the background, so they can lag. */
 const marginMs = 60_000;
 
 /**
- * Copies the model in --out into the folder of the states, whose newest file is `state` and of another version: a training
- * that was asked to end has left the model, and goes on from there as --warm-start does. False if there is none.
- * @throws ERR_CHECKPOINT if it is damaged
+ * Fallback for states of another version; `state` is the newest of them. If the training was stopped early and left a
+ * model in --out, copies it into the checkpoint folder, to continue as with --warm-start. False if there is no such
+ * model.
+ * @throws ERR_CHECKPOINT if the model is damaged
  */
 export async function keepEnded(
   { model, options, out, warmStart }: TrainJob,
@@ -126,7 +127,7 @@ async function read(path: string): Promise<SavedState | Unused> {
   }
 }
 
-/** The files of a state, by their names beside it. */
+/** Paths of a state's part files, relative to the checkpoint folder. */
 export async function filesOf(path: string): Promise<readonly string[]> {
   const found = await read(path);
   const { files = [] } = 'reason' in found ? {} : found;
@@ -134,8 +135,8 @@ export async function filesOf(path: string): Promise<readonly string[]> {
 }
 
 /**
- * The newest good state of each run of the job; empty in a folder without any. `passOver` hears of files that cannot be
- * used. @throws ERR_CHECKPOINT when there are states, and none is good
+ * The newest usable state of each run of the job; empty if the folder has no states. `passOver` is called for each
+ * unusable file. @throws ERR_CHECKPOINT if there are states, but none is usable
  */
 export async function readStates(
   directory: string,
@@ -147,7 +148,7 @@ export async function readStates(
     passOver(text: string): void;
     /** The reason why the files of a state cannot be used. */
     check?(state: SavedState): Promise<string | undefined>;
-    /** States of another version are the only ones, `path` the newest: whether the training can go on without them. */
+    /** Called if no state is usable and `path` has another version. True if training can go on without states. */
     replace(path: string): Promise<boolean>;
   },
 ): Promise<readonly SavedState[]> {
@@ -175,13 +176,13 @@ export async function readStates(
 
 const kept = 2;
 
-/** States of a run, the newest first, and the number of the next one. */
+/** The states of a run, newest first, and the file name of the next one. */
 async function historyOf(directory: string, run: number) {
   const before = (await list(directory)).filter((one) => one.run === run);
   return { before, next: nameOf(run, (before[0]?.number ?? 0) + 1) };
 }
 
-/** Name of the folder for files of the next state of a run; one that an interrupted save has left is removed. */
+/** Name of the parts folder for a run's next state. Removes it if an interrupted save left it behind. */
 export async function nextFolder(directory: string, run: number): Promise<string> {
   const name = folderOf((await historyOf(directory, run)).next);
   await rm(join(directory, name), { recursive: true, force: true });
@@ -189,8 +190,8 @@ export async function nextFolder(directory: string, run: number): Promise<string
 }
 
 /**
- * Writes the next state of its run, and removes those before the last two. Its files are there already. @throws ERR_CONFIG,
- * ERR_LIMIT
+ * Writes a run's next state, and removes all but the last two. Its part files must already be written.
+ * @throws ERR_CONFIG, ERR_LIMIT
  */
 export async function writeState(directory: string, card: StateCard, state: Kept): Promise<void> {
   const what = `--checkpoint ${directory}`;
@@ -206,7 +207,7 @@ export async function writeState(directory: string, card: StateCard, state: Kept
   await remove(directory, before.slice(kept - 1));
 }
 
-/** States go before their files: what is left of either is no state. */
+/** Removes each state before its part files, so that an interruption leaves no state with missing parts. */
 async function remove(directory: string, files: readonly Found[]): Promise<void> {
   await Promise.all(
     files.map(async ({ name }) => {
@@ -216,7 +217,7 @@ async function remove(directory: string, files: readonly Found[]): Promise<void>
   );
 }
 
-/** Removes what interrupted saves have left. */
+/** Removes the leftovers of interrupted saves. */
 async function removeUnfinished(directory: string): Promise<void> {
   const names = await readdir(directory);
   const named = new Set(names.filter(isState).map(folderOf));
@@ -236,7 +237,7 @@ export async function removeStates(directory: string): Promise<void> {
   await rmdir(directory).catch(() => undefined);
 }
 
-/** A folder that states can be written to. @throws ERR_CONFIG, ERR_LIMIT */
+/** Creates the checkpoint folder, and cleans up interrupted saves. @throws ERR_CONFIG, ERR_LIMIT */
 export async function openFolder(directory: string): Promise<void> {
   try {
     await makeFolder(directory);

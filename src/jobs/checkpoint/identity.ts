@@ -9,7 +9,7 @@ import { defaultsOf, onCommandLine, type ModelOptions } from '../../models/contr
 import type { JobHooks, TrainJob } from '../job.ts';
 import { absoluteJob, optionPaths, renamed, validationFiles } from '../job-files.ts';
 
-/** Files by their contents, not by their places. */
+/** Identifies files by content, not by path. */
 type Content = readonly Pick<DataFile, 'bytes' | 'sha256'>[];
 /** Hashes of the files that options name, by option. The hash of the file of --validation is in `data`. */
 type Hashes = Readonly<Record<string, string>>;
@@ -19,7 +19,7 @@ export type Identity = {
   readonly job: Readonly<Record<string, unknown>>;
   /** Names of the options that were given; the others had their defaults. */
   readonly given?: readonly string[];
-  /** Kernels: others round in another way, which changes the last bits of a model. */
+  /** The kernel variant. Other variants round differently, which changes the last bits of a model. */
   readonly kernels: string;
   readonly data: Content;
   /** Files of a user's own program; none for a built-in model. */
@@ -28,7 +28,7 @@ export type Identity = {
   readonly named?: Hashes;
 };
 
-/** Fields that change nothing of the result: places to write to, who watches, how many threads there are. */
+/** Fields that do not affect the result, such as output paths, watchers and the number of threads. */
 const aside: ReadonlySet<string> = new Set<keyof TrainJob>([
   'checkpoint',
   'cluster',
@@ -49,7 +49,7 @@ const aside: ReadonlySet<string> = new Set<keyof TrainJob>([
   'wish',
 ]);
 
-/** As JSON has it: a job that was written down and one that was typed are the same. */
+/** A JSON round trip, so that a live job compares equal to a saved one. */
 const plain = (value: unknown): unknown => JSON.parse(JSON.stringify(value)) as unknown;
 
 /** @throws the reason of `signal` if it stops the run meanwhile */
@@ -65,7 +65,7 @@ export async function identityOf(
     }
     const places = paths.map((path) => placeAt(remote, path));
     const files = await measureFiles(places, signal);
-    // Files that a stopped run has not measured would look like others.
+    // After a stop the hashes may be incomplete, and the files would seem to have changed.
     signal.throwIfAborted();
     return files.map(({ bytes, sha256 }) => ({ bytes, sha256 }));
   };
@@ -104,8 +104,8 @@ function changesIn(before: object, now: object): readonly string[] {
 }
 
 /**
- * A job to compare. Options that are newer than the state have their defaults. A program and the files of options count
- * by content; files without a hash in a state count by their names.
+ * Normalises a job for comparison. Options that are newer than the state get their defaults. Programs and files named
+ * by options are compared by content, or by name if a state has no hash for them.
  */
 function completed({ job }: Identity, isHashed: (option: string) => boolean): Identity['job'] {
   const specs = catalogue.find(({ name }) => name === job['model'])?.options ?? [];
@@ -122,9 +122,9 @@ function completed({ job }: Identity, isHashed: (option: string) => boolean): Id
 }
 
 /**
- * Options that had their defaults: a training goes on with these values, whatever the defaults of this release are.
- * States of 0.1.0 and of programs do not name such options: only the scaling of columns and boosting's squared errors,
- * a former default, are kept.
+ * The options that had default values. A resumed training keeps these values, even if this release has other defaults.
+ * States of 0.1.0 and of programs do not say which options were given. For them only `standardize` and boosting's
+ * squared loss, a former default, are kept.
  */
 export function defaultsIn({ job, given }: Identity): Readonly<Record<string, unknown>> {
   const options = Object.entries(job['options'] ?? {});
@@ -136,7 +136,7 @@ export function defaultsIn({ job, given }: Identity): Readonly<Record<string, un
   );
 }
 
-/** Describes the differences; empty if a state of one serves the other. */
+/** Describes the differences; empty if `now` can resume from a state of `before`. */
 export function differencesOf(before: Identity, now: Identity): readonly string[] {
   const [old = {}, fresh = {}] = [before.named, now.named];
   const isHashed = (option: string) => option in old && option in fresh;

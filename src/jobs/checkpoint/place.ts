@@ -1,10 +1,10 @@
-// The folder that states are in: one of this machine, or one in a bucket. Of a bucket a job sees a folder on this
-// machine as long as it reads or writes there:
+// The checkpoint folder, local or in an S3 bucket. A bucket is mirrored in a temporary local folder for each read or
+// write:
 //
-//   states.json ─▶ the names of its files, and where they are read the states ─▶ `body` ─▶ new states are sent, then states.json
+//   fetch states.json ─▶ fetch the states, if needed ─▶ `body` ─▶ upload new states ─▶ upload states.json
 //
-// Files that are gone are removed last. So the list names whole files only, wherever a job ends. Hosts send the files
-// of a large state themselves, before it, and fetch them when they go on from it.
+// Obsolete files are deleted last, so states.json lists only complete files, whenever the job ends. Each host uploads
+// its own part files before the state is written, and fetches them when it resumes.
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { SystemError, toFault } from '../../base/errors.ts';
@@ -25,7 +25,7 @@ import { filesOf, folderOf, isState, nextFolder } from './files.ts';
 
 const listName = 'states.json';
 
-/** The files that a bucket has, by their states. @throws ERR_DATA, ERR_CHECKPOINT */
+/** The states in a bucket, each with its part files. @throws ERR_DATA, ERR_CHECKPOINT */
 async function listAt(address: string): Promise<ReadonlyMap<string, readonly string[]>> {
   const text = (await fetchText(address, listName)) ?? '[]';
   try {
@@ -45,7 +45,7 @@ async function listAt(address: string): Promise<ReadonlyMap<string, readonly str
 
 const filesIn = (list: Awaited<ReturnType<typeof listAt>>) => [...list].flat(2);
 
-/** Makes the bucket's folder like the one of this machine, which may be gone. @throws ERR_CONFIG */
+/** Syncs the bucket with the local folder, which may have been deleted. @throws ERR_CONFIG */
 async function send(
   address: string,
   folder: string,
@@ -72,8 +72,8 @@ async function send(
 }
 
 /**
- * Runs `body` with the folder of the states. `reads`: it reads them, and does not only write others. @throws ERR_CONFIG,
- * ERR_DATA, ERR_CHECKPOINT
+ * Runs `body` with a local folder of the states. `reads`: it needs their content, not only their names.
+ * @throws ERR_CONFIG, ERR_DATA, ERR_CHECKPOINT
  */
 export async function withStates<T>(
   directory: string,
@@ -106,12 +106,12 @@ export async function withStates<T>(
   });
 }
 
-/** A hidden file, so that listings of the folder show states alone. */
+/** A hidden file, so that a listing of the folder shows only states. */
 export const lockName = '.training.lock';
 
 /**
- * Makes an empty folder for the files of the next state of a run, on rank 0; returns its name. @throws ERR_CONFIG,
- * ERR_LIMIT
+ * On rank 0: creates an empty parts folder for a run's next state, and returns its name.
+ * @throws ERR_CONFIG, ERR_LIMIT
  */
 export async function beginFiles(directory: string, run: number): Promise<string> {
   const name = await withStates(directory, { reads: false }, (folder) => nextFolder(folder, run));
@@ -125,8 +125,8 @@ export async function beginFiles(directory: string, run: number): Promise<string
 }
 
 /**
- * Runs `write` with the place where this host puts the files of a state, in a folder of the states; undefined if it
- * cannot write there, and rank 0 does. All hosts call it.
+ * Runs `write` with the place for this host's part files in the checkpoint folder. The place is undefined if this host
+ * cannot write there; rank 0 then writes for it. All hosts must call this.
  */
 export async function withFilesIn<T>(
   directory: string,

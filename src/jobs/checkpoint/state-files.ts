@@ -1,11 +1,11 @@
-// Parts of a large state in files of their own, beside it: each host writes those that it has, and reads those that
-// it needs. The state names the files. It is written last, and makes them a state.
+// Part files of a large state. Each host writes the parts that it holds, and reads the parts that it needs. The state
+// file lists them. It is written last, which commits the state.
 //
 //   run-0-7.parts/weights-1f….safetensors     by rank 0
 //   run-0-7.parts/weights-7c….safetensors     by rank 1
 //   run-0-7.state                             format 2: files: [{ file, bytes, sha256, names }, …]
 //
-// They are files like those of a large model (src/models/contract/parts.ts): a part is a tensor of bytes.
+// The format is the same as for a large model (src/models/contract/parts.ts): each part is a tensor of bytes.
 import { open, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { assert } from '../../base/assert.ts';
@@ -25,13 +25,13 @@ import type { Crew } from '../../models/contract/windows.ts';
 import type { HeldBytes } from '../../program/passes.ts';
 import { unhurried } from '../../supervisor/unhurried.ts';
 
-/** `names`: of the parts that it has bytes of. */
+/** `names`: the parts that have bytes in this file. */
 export type StateFile = Part & { readonly names: readonly string[] };
 
-/** Files of a state. `folder`: its absolute path on rank 0, or its address. */
+/** The part files of a state. `folder`: their absolute path on rank 0, or their URL. */
 export type FiledState = { readonly folder: string; readonly files: readonly StateFile[] };
 
-/** Writes the parts of all hosts. All of the crew call it, with no `place` on hosts that have none to write to. */
+/** Writes the parts of all hosts. Every host calls it; `place` is undefined on a host that cannot write. */
 export async function writeFiles(
   crew: Crew,
   held: readonly HeldBytes[],
@@ -47,7 +47,7 @@ export async function writeFiles(
   return parts.map((part, i) => ({ ...part, names: names[i]! }));
 }
 
-/** Calls `read` with a folder of this machine that has the file. */
+/** Calls `read` with a local folder that contains the file. Fetches it from the bucket or rank 0 if needed. */
 async function withFile<T>(
   { world, folder }: { readonly world: World; readonly folder: string },
   { file, bytes }: StateFile,
@@ -78,7 +78,7 @@ async function withFile<T>(
 
 type Bytes = Pick<HeldBytes, 'from' | 'bytes'>;
 
-/** Reads the bytes of a part that a file has, in steps: `take` gets them with their place. Returns their number. */
+/** Reads the requested bytes that are in this file, in chunks. `take` gets each with its offset. Returns the count. */
 function* readBytes(
   tensor: FiledTensor,
   { from, bytes }: Bytes,
@@ -107,7 +107,7 @@ async function withTensors<T>(
   }
 }
 
-/** Says of a file that cannot be used whether it is there. */
+/** Says whether an unusable file is missing or damaged. */
 async function lackOf(folder: string, { file }: StateFile): Promise<string> {
   if (isS3(folder)) return `${folder}/${file} is missing or damaged`;
   const path = join(folder, file);
@@ -115,7 +115,7 @@ async function lackOf(folder: string, { file }: StateFile): Promise<string> {
   return `${path} is ${found ? 'damaged' : 'missing'}`;
 }
 
-/** Reads bytes of parts, one file after the other. @throws ERR_CHECKPOINT */
+/** Reads the wanted byte ranges of parts, one file at a time. @throws ERR_CHECKPOINT */
 export async function readFiles(
   { world, folder, files }: FiledState & { readonly world: World },
   wanted: Parameters<StateFiles['read']>[0],
@@ -146,7 +146,7 @@ export async function readFiles(
   assert(left === 0, 'the files of a state have all of its parts');
 }
 
-/** Reads all files of a state on this machine; returns the reason why one of them cannot be used. */
+/** Verifies all local part files of a state. Returns the reason if one of them is unusable. */
 export async function checkFiles({ folder, files }: FiledState): Promise<string | undefined> {
   for (const file of files) {
     const checkAll = async (tensors: readonly FiledTensor[]) => {

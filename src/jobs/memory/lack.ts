@@ -1,4 +1,4 @@
-// Errors of trainings that lack memory. They name what could train: more processes, or other models.
+// Out-of-memory errors of trainings. They suggest what would fit: more processes, or other models.
 import { statSync } from 'node:fs';
 import { SystemError } from '../../base/errors.ts';
 import { bytesText } from '../../base/format.ts';
@@ -12,7 +12,7 @@ import { toldShare, roomOf, emptyRoom, readsFile } from './room.ts';
 import { needOf, type Asked, castOf, keepsOthers, whyInMemory, ownShareOf } from './need.ts';
 import type { LooseModel } from '../../models/contract/model.ts';
 
-/** True if a model learns what another one does, from the same labels. */
+/** True if `other` solves the same task as the requested model, from the same labels. */
 function isAlternative(other: LooseModel, { model }: Asked, sketch: Sketch): boolean {
   if (other.name === model.name || other.input !== model.input) return false;
   if (other.purpose !== model.purpose) return false;
@@ -21,7 +21,7 @@ function isAlternative(other: LooseModel, { model }: Asked, sketch: Sketch): boo
   return other.labelsBy !== undefined || (other.labels ?? 'class') === labels;
 }
 
-/** The remedy for rows that do not fit: models that read rows from disk need room for their own state only. */
+/** Advice if the rows do not fit. Models that read rows from disk need memory only for their own state. */
 async function remedyFor(asked: Asked, sketch: Sketch, room: number): Promise<string> {
   const { model, job } = asked;
   const fits = (other: LooseModel) => {
@@ -37,15 +37,15 @@ async function remedyFor(asked: Asked, sketch: Sketch, room: number): Promise<st
   return `${names} ${can.length === 1 ? 'has' : 'have'} room: rows are read from disk`;
 }
 
-/** True if other processes can begin the training again. A model that is tried on rows held back needs them in one. */
+/** True if the training can restart in several processes: not with piped input, or with requested held-out rows. */
 function canBeginAgain({ job }: Asked): boolean {
   const isRead = (path: string) => isPipe(path, statSync(path, { throwIfNoEntry: false }));
   return job.heldBack?.asked !== true && !job.data.some(isRead);
 }
 
 /**
- * Least number of processes that have room together, where the machine has the memory and one process lacks addresses;
- * undefined if no number has, or the training needs all rows in one place.
+ * The smallest number of processes that fit a training, if the machine has the memory but one process lacks the address
+ * space. Undefined if no number fits, or if the training needs all rows in one process.
  */
 export function processesFor(asked: Asked, sketch: Sketch): number | undefined {
   const { job, model, host, world } = asked;
@@ -61,7 +61,7 @@ export function processesFor(asked: Asked, sketch: Sketch): number | undefined {
       ownShareOf(shared, sketch),
       castOf(shared),
     );
-    // Rows on disk need whole vectors over their columns, which may take more than the rows.
+    // Rows on disk need dense vectors over all columns, which may take more memory than the rows.
     const bytes = whyInMemory(shared) === undefined ? Math.min(inMemory, onDisk) : inMemory;
     if (size * (bytes + limits.processBytes) > allowed) return undefined;
     if (bytes <= addresses) return size;
@@ -70,14 +70,14 @@ export function processesFor(asked: Asked, sketch: Sketch): number | undefined {
 }
 
 /**
- * Processes of this machine for the next attempt of a training whose need is not known before: at least twice as many,
- * as far as the machine has all of their memory. Undefined: it has no more.
+ * The number of local processes for the next attempt, if the memory need cannot be computed in advance: at least twice
+ * as many, up to what the machine's memory allows. Undefined if it allows no more.
  */
 function moreProcesses(asked: Asked, wantedBytes: number): number | undefined {
   const { job, host, world } = asked;
   const { size } = world;
   if ((job.cluster?.hostsHere ?? 1) < size || !canBeginAgain(asked)) return undefined;
-  // `--memory` is for each of several hosts.
+  // `--memory` is a limit per host.
   const { allowed } = roomOf(host, { memory: job.memory && job.memory * size });
   const most = Math.floor(allowed / (host.arena.layout.bytes + limits.processBytes));
   const enough = Math.max(2 * size, Math.ceil((size * wantedBytes) / emptyRoom(host)));
@@ -89,7 +89,7 @@ type Lack = { readonly need: number; readonly room: number; readonly why: string
 const lackText = ({ model, job }: Asked, { need, room, why }: Lack) =>
   `${job.data[0]}: ${model.name} would need at least ${bytesText(need)} of memory, and has ${bytesText(room)}: ${why} in memory`;
 
-/** Error of a training that several processes have room for; undefined if they have not. */
+/** The error for a training that would fit into several processes; undefined if it would not. */
 function spreadError(asked: Asked, sketch: Sketch, lack: Lack): SystemError | undefined {
   const hosts = processesFor(asked, sketch);
   if (hosts === undefined) return undefined;
@@ -97,7 +97,7 @@ function spreadError(asked: Asked, sketch: Sketch, lack: Lack): SystemError | un
   return new SystemError('ERR_LIMIT', `${lackText(asked, lack)}\n${remedy}`, { hosts });
 }
 
-/** @throws ERR_LIMIT that names what could train: more processes, or other models */
+/** @throws ERR_LIMIT that suggests what would fit: more processes, or other models */
 export async function refuse(asked: Asked, sketch: Sketch, lack: Lack): Promise<never> {
   const spread = spreadError(asked, sketch, lack);
   if (spread !== undefined) throw spread;
@@ -105,7 +105,7 @@ export async function refuse(asked: Asked, sketch: Sketch, lack: Lack): Promise<
   throw new SystemError('ERR_LIMIT', `${lackText(asked, lack)}\n${remedy}`);
 }
 
-/** The error of a training on one host whose computed need is above its room, if several processes have room. */
+/** The error for a training that needs more memory than one process has, but would fit into several. */
 function toldLack(asked: Asked, data: Dataset): SystemError | undefined {
   if (data.kind === 'corpus') return undefined;
   const { inMemory: need } = needOf(asked.model, asked.job.options, data, castOf(asked));
@@ -114,7 +114,7 @@ function toldLack(asked: Asked, data: Dataset): SystemError | undefined {
   return need < toldShare * room ? undefined : spreadError(asked, data, lack);
 }
 
-/** The error of a training that spreads over hosts and has filled one, if the machine has memory for more of them. */
+/** The error for a model that spreads over hosts and ran out of memory, if the machine can hold more hosts. */
 function metLack(asked: Asked, data: Dataset, wantedBytes: number): SystemError | undefined {
   const { job, model, world } = asked;
   // TypeScript cannot know that the data has the kind that the model reads.
@@ -128,8 +128,8 @@ function metLack(asked: Asked, data: Dataset, wantedBytes: number): SystemError 
 }
 
 /**
- * The error of a training that has failed after its data was read. If it had no room, and several processes have, the error
- * says so: small files may have large models, and are not measured before.
+ * The error for a training that failed after its data was read. If it ran out of memory and would fit into several
+ * processes, the error says so. Small files are not measured in advance, but can have large models.
  */
 export function failureOf(thrown: unknown, asked: Asked, data: Dataset): unknown {
   if (!(thrown instanceof SystemError) || thrown.wantedBytes === undefined) return thrown;

@@ -9,15 +9,15 @@ import { rowBytes } from './room.ts';
 import type { LooseModel } from '../../models/contract/model.ts';
 
 export type Need = {
-  /** Bytes of the numbers of all rows, and what a training writes besides them into their file. */
+  /** `numbers`: bytes of the values of all rows. `written`: extra bytes that the training writes to the spill file. */
   readonly numbers: number;
   readonly written: number;
-  /** Bytes of data and training, with all rows in memory, and with their numbers in a file. */
+  /** Bytes of memory for data and training: with all rows in memory, and with their values on disk. */
   readonly inMemory: number;
   readonly onDisk: number;
 };
 
-/** Data of these sizes, in one block. */
+/** A dummy data set with the sizes of `sketch`, in one block. */
 function blockOf(sketch: Sketch): Samples | Ratings {
   if (sketch.kind === 'ratings') {
     return { ...sketch, blocks: [{ count: sketch.count, user: 0, item: 0, value: 0 }] };
@@ -27,7 +27,7 @@ function blockOf(sketch: Sketch): Samples | Ratings {
   return { ...sketch, blocks: [block] };
 }
 
-/** Number of threads of this host, and of all hosts, and number of the hosts that share the rows. */
+/** `threads`: on this host. `workers`: on all hosts. `hosts`: number of hosts that share the rows. */
 type Cast = { readonly threads: number; readonly workers?: number; readonly hosts?: number };
 
 /** Bytes that a training takes. For models that cannot read rows from disk, `onDisk` is too low. */
@@ -60,7 +60,7 @@ export type Asked = {
   readonly hooks: JobHooks;
 };
 
-/** Hosts divide the rows before they count them. But each host reads all ratings, and keeps the ratings of its users. */
+/** Rows are divided among the hosts before they are counted. Ratings are not: each host keeps only its users'. */
 export function castOf({ host: { threads }, model, world }: Asked): Cast {
   if (world.size === 1) return { threads };
   if (model.input !== 'ratings') return { threads, hosts: world.size };
@@ -73,16 +73,16 @@ export const keepsOthers = ({ input }: Pick<LooseModel, 'input'>) =>
 export const rowsOf = ({ input }: Pick<LooseModel, 'input'>) =>
   input === 'ratings' ? input : 'rows';
 
-/** The reason why the rows of a training must lie in memory. */
+/** The reason why the training's rows must be in memory; undefined if they can be on disk. */
 export function whyInMemory({ model, job, world }: Asked): string | undefined {
   const { name, whole, mustNotSpill } = model;
   if (mustNotSpill === undefined) return `${name} keeps its ${rowsOf(model)}`;
-  // Rows that every host holds are not shared out.
+  // A model that needs all rows on every host cannot spill them.
   const isWhole = world.size > 1 && whole === true;
   return isWhole ? `on several hosts ${name} keeps all rows` : mustNotSpill(job.options);
 }
 
-/** The share of the data that lies on this host, by its sizes. */
+/** The sizes of this host's share of the data. */
 export function ownShareOf({ world, model }: Asked, sketch: Sketch): Sketch {
   if (model.whole === true || sketch.kind === 'ratings') return sketch;
   const all = world.threads.reduce((sum, threads) => sum + threads, 0);

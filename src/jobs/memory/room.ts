@@ -12,16 +12,16 @@ import type { JobHost } from '../../supervisor/host.ts';
 import type { TrainJob } from '../job.ts';
 import type { LooseModel } from '../../models/contract/model.ts';
 
-/** Share of the machine's memory that a run may take by itself; the rest is for other programs, and for cached files. */
+/** Default fraction of the machine's memory for a run. The rest is for other programs and the file cache. */
 const ownShare = 0.8;
 
-/** Share of a host's addresses for memory whose size is computed here. Logs and threads' private memory take the rest. */
+/** Fraction of a host's address space for the needs estimated here. Logs and per-thread memory take the rest. */
 export const toldShare = 0.9;
 
-/** A file system in memory, as `statfs` numbers it. */
+/** The `statfs` type number of tmpfs, the file system in memory. */
 const tmpfs = 0x01021994;
 
-/** Bytes of the numbers of all rows, and of the other facts of each row. */
+/** Bytes of the values of all rows (`numbers`), and of their labels and offsets (`others`). */
 export function rowBytes(sketch: Sketch) {
   if (sketch.kind === 'ratings') return { numbers: 12 * sketch.count, others: 0 };
   const { storage, rows, stride, nonzeros } = sketch;
@@ -29,7 +29,7 @@ export function rowBytes(sketch: Sketch) {
   return { numbers: rows * stride * (storage === 'u8' ? 1 : 4), others: 4 * rows };
 }
 
-/** The folder for temporary files. If the usual one is itself in memory, another one is chosen. */
+/** The folder for temporary files: /var/tmp if /tmp is a tmpfs. */
 export async function diskFolder(): Promise<string> {
   const folder = tmpdir();
   return folder === '/tmp' && (await statfs(folder)).type === tmpfs ? '/var/tmp' : folder;
@@ -50,8 +50,8 @@ export async function checkDisk(directory: string, bytes: number): Promise<void>
 }
 
 /**
- * `allowed`: bytes that a run may take by itself. `addresses`: bytes that the host has addresses for. `room`: the
- * lesser of both. `most`: bytes that the machine or its container has for data at all.
+ * All in bytes. `allowed`: --memory, or the default limit. `addresses`: the host's free address space. `room`: the
+ * smaller of the two. `most`: all that the machine or container has for data.
  */
 export function roomOf(
   { arena, loaders, threads }: Pick<JobHost, 'arena' | 'loaders' | 'threads'>,
@@ -65,20 +65,20 @@ export function roomOf(
 }
 
 /**
- * Least size of files whose rows are counted first, as they may not fit: no training takes eight times as much as its
- * text.
+ * File size from which rows are counted before they are loaded, because they may not fit. No training needs more than
+ * eight times the size of its text.
  */
 export const measuredFrom = (host: Parameters<typeof roomOf>[0], job: Pick<TrainJob, 'memory'>) =>
   job.memory === undefined ? Math.min(limits.measuredBytes, roomOf(host, job).room / 8) : 0;
 
-/** Bytes that data may take on a host without data. */
+/** Bytes available for data on an empty host. */
 export const emptyRoom = ({
   arena: { layout },
   loaders,
 }: Pick<JobHost, 'arena' | 'loaders'>): number =>
   toldShare * (arenaEnd(layout, loaders) - layout.arenaAt);
 
-/** Puts rows to be scored in memory, or in a file if they exceed `room` bytes. `check`: throws if scoring is impossible. */
+/** Keeps rows to be scored in memory, or on disk if they exceed `room` bytes. `check` throws if scoring cannot fit. */
 export const scoredIn = (
   leastBytes: number,
   room: number,
@@ -95,13 +95,13 @@ export const scoredIn = (
   },
 });
 
-/** All rows are in a file in the folder that the user has named. */
+/** Always spills all rows to the folder that the user named. */
 export const alwaysIn = (directory: string): Housing => ({
   leastBytes: 0,
   choose: () => Promise.resolve({ directory, kept: 0 }),
 });
 
-/** True if a model evaluates rows or ratings that lie in a file. `given`: its options, or its facts. */
+/** True if the model can evaluate rows or ratings that are on disk. `given`: its options, or its facts. */
 export const readsFile = (
   { input, mustNotSpill, groupBy }: Pick<LooseModel, 'input' | 'mustNotSpill' | 'groupBy'>,
   given: Readonly<Record<string, unknown>>,

@@ -1,4 +1,4 @@
-// Decides where rows to be scored lie, and how much memory rankings of them may take.
+// Decides whether rows to be scored go to memory or disk, and how much memory their rankings may take.
 import { SystemError } from '../../base/errors.ts';
 import { bytesText } from '../../base/format.ts';
 import type { Housing, Sketch } from '../../data/load/housing.ts';
@@ -8,7 +8,7 @@ import type { JobHost } from '../../supervisor/host.ts';
 import type { EvaluateJob, PredictJob, RecommendJob } from '../job.ts';
 import { rowBytes, roomOf, measuredFrom, scoredIn, readsFile, noLimit } from './room.ts';
 
-/** Bytes a row for the curves of a page: errors in the order of the numbers, or steps of scores. */
+/** Bytes per row for the curves of a page: errors sorted by value, or the steps of the scores. */
 const drawnBytes = { numbers: 48, classes: 90 } as const;
 
 /** Bytes of labels and predictions of all rows, which an evaluation compares in the end. */
@@ -18,7 +18,7 @@ function comparedBytes(sketch: Sketch, isDrawn: boolean): number {
   return (12 + (isDrawn ? drawnBytes.numbers : 0)) * sketch.rows;
 }
 
-/** @throws ERR_LIMIT if an evaluation needs more than `room` bytes wherever its rows lie */
+/** @throws ERR_LIMIT if an evaluation needs more than `room` bytes, even with its rows on disk */
 function checkCompared(sketch: Sketch, room: number, isDrawn: boolean): void {
   const need = rowBytes(sketch).others + comparedBytes(sketch, isDrawn);
   if (need <= room) return;
@@ -30,7 +30,7 @@ function checkCompared(sketch: Sketch, room: number, isDrawn: boolean): void {
   throw new SystemError('ERR_LIMIT', `${rule}: ${why}\n${remedy}`);
 }
 
-/** Bytes that rankings of rows may take once these have been read. */
+/** Bytes left for rankings after the rows have been read. */
 export function rankingRoom(
   host: JobHost,
   job: Pick<EvaluateJob, 'memory' | 'page'>,
@@ -53,8 +53,8 @@ type Scoring = {
 };
 
 /**
- * Decides where rows to be scored lie: half of the memory is for their predictions. Undefined: all rows have to be in
- * memory. @throws ERR_CONFIG for a limit that cannot be kept
+ * Decides whether rows to be scored go to memory or disk; half of the memory is reserved for their predictions.
+ * Undefined if all rows must be in memory. @throws ERR_CONFIG if --memory cannot be honoured
  */
 export function scoredHousing({ model, trained, host, job }: Scoring): Housing | undefined {
   const { memory, command } = job;

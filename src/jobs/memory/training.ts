@@ -1,8 +1,9 @@
-// Decides where the rows of a training are stored: in memory if they fit beside its model, else in a file that each
+// Decides where the training rows are stored: in memory if they fit alongside the model, else in a spill file that each
 // pass reads.
 //
-// From the file, models that pass over rows in order lease them in blocks (src/data/rows/blocks.ts), lasso reads columns
-// (src/models/linear/shared/column-file.ts), and mf blocks of sorted ratings (src/models/factors/mf/array-store.ts).
+// Models that scan rows in order lease them from the file in blocks (src/data/rows/blocks.ts). Lasso reads columns
+// (src/models/linear/shared/column-file.ts), and mf reads blocks of sorted ratings
+// (src/models/factors/mf/array-store.ts).
 //
 //   sizes of the data ─▶ what the model's runs allocate ─▶ memory │ file │ an error that says what it would need
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
@@ -34,10 +35,10 @@ import {
 } from './need.ts';
 import { processesFor, refuse } from './lack.ts';
 
-/** Share of the memory beside the model that rows may fill: computed sizes are estimates. */
+/** Fraction of the memory left by the model that rows may fill. The margin allows for errors in the estimates. */
 const keptShare = 0.7;
 
-/** Highest speed of the system's cache, and of disks that have not been measured. */
+/** Upper bound for a measured read speed (the file cache), and the speed assumed if it cannot be measured. */
 const cachedBytesPerSecond = 3e9;
 
 const usualBytesPerSecond = 5e8;
@@ -45,7 +46,7 @@ const usualBytesPerSecond = 5e8;
 /** Bytes of a file that are read to measure its speed. */
 const triedBytes = 1 << 25;
 
-/** Bytes a second at which the middle of a file is read. */
+/** Measures the read speed in the middle of a file, in bytes per second. */
 function speedOf(path: string): number {
   if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) return usualBytesPerSecond;
   const file = openSync(path, 'r');
@@ -65,15 +66,15 @@ function speedOf(path: string): number {
 }
 
 /**
- * Divides data whose training has `room` bytes: what may stay in memory, and what goes into the file. `bytes`: size
- * of the file, of which a pass reads `passBytes`.
+ * Splits the data between memory and the spill file, for a training that has `room` bytes. In the result, `bytes` is
+ * the size of the file, and `passBytes` is how much of it a pass reads.
  */
 function keptBeside(
   { model, world, job }: Asked,
   { numbers, written, onDisk }: Need,
   room: number,
 ) {
-  // The process itself takes a part of a limit set by the user. Without this reserve, sorting would exceed the limit.
+  // The process itself counts towards the user's limit. Without this reserve, sorting would exceed the limit.
   const reserve = job.memory === undefined ? 0 : limits.processBytes;
   const left = keptShare * Math.max(0, room - onDisk - reserve);
   const reading = keptShare * room;
@@ -82,16 +83,16 @@ function keptBeside(
     const passBytes = Math.max(0, written - left);
     return { kept: 0, room: reading, arrayBytes: left, bytes: numbers + passBytes, passBytes };
   }
-  // Rows stay in memory only if a pass reads them from there: if the training writes them in another form, they are
-  // better on disk. And several hosts may be on one machine.
+  // No rows stay in memory if the training rewrites them in another form, because a pass would not read them. Nor with
+  // several hosts, which may share one machine.
   const kept = written > 0 || world.size > 1 ? 0 : Math.min(keptShare, left / numbers);
   const bytes = (1 - kept) * numbers + written;
   return { kept, room: reading, bytes, passBytes: bytes };
 }
 
 /**
- * True if a training that lacks room is tried all the same, because the user has set no limit: on several hosts, which may
- * have more memory than this one, and on one host if its rows must lie in memory and may fit.
+ * True if a training is attempted although the estimate exceeds the memory. Never if the user set a limit. Otherwise
+ * always on several hosts, which may have more memory, and on one host if the rows must be in memory and might fit.
  */
 function isTriedBeyond(asked: Asked, sketch: Sketch, { numbers, inMemory }: Need): boolean {
   const { job, host, world } = asked;
@@ -104,8 +105,8 @@ function isTriedBeyond(asked: Asked, sketch: Sketch, { numbers, inMemory }: Need
 }
 
 /**
- * Decides once the sizes of the data are known. Several hosts may be on one machine, so only the addresses of this one
- * count for them, and the limit that the user sets for each.
+ * Chooses memory or disk once the sizes of the data are known. With several hosts, which may share a machine, only this
+ * host's address space and the user's per-host limit count.
  */
 export async function choose(asked: Asked, all: Sketch): Promise<FilePlace | undefined> {
   const { job, model, host, hooks, world } = asked;
@@ -140,7 +141,7 @@ export async function choose(asked: Asked, all: Sketch): Promise<FilePlace | und
 /** The test set may take half of the memory that the training leaves. Called once the training data has been read. */
 export function testHousing(asked: Asked, train: Dataset): Housing | undefined {
   const { model, job, host, world } = asked;
-  // Several hosts share the rows of a test set, and have all ratings.
+  // With several hosts, test rows are divided among them, but each host has all test ratings.
   if (!readsFile(model, job.options) || (world.size > 1 && train.kind === 'samples'))
     return undefined;
   if (job.spill !== undefined) return alwaysIn(job.spill);
@@ -152,7 +153,7 @@ export function testHousing(asked: Asked, train: Dataset): Housing | undefined {
   return scoredIn(measuredFrom(host, job), left / 2);
 }
 
-/** Decides where the rows of a job lie. Undefined: nothing is to be decided. */
+/** The rule that puts a job's rows in memory or on disk. Undefined if the model leaves no choice. */
 export function housingOf(asked: Asked): Housing | undefined {
   const { job, model, world, host } = asked;
   const { spill, memory } = job;

@@ -14,7 +14,7 @@ const shares: Scale = {
   }),
 };
 
-/** Marks the model's own threshold on both curves. */
+/** The results at the model's own threshold, which both curves mark with a dot. */
 type Decided = Pick<OneClass, 'rows' | 'said' | 'right' | 'auc' | 'averagePrecision'>;
 
 /** `known`: number of rows of all classes. */
@@ -50,7 +50,7 @@ export function precisionChart({ precision }: ClassCurves, one: Decided, known: 
   return framed(panel, guess + plot.path('line', all) + plot.dots('now', now, 5));
 }
 
-/** The bars below the curve count the rows of each tenth. */
+/** The bars below the curve show the number of rows in each bin. */
 export function calibrationChart(bins: readonly Bin[]): string {
   const says = bins.map(({ rows, predicted, found }) => {
     return `${percent(predicted)} predicted, ${percent(found)} found in ${countText(rows)} rows`;
@@ -87,7 +87,7 @@ export function numbersChart({ points }: NumberCurves): string {
   return framed(panel, exact + plot.dots('row', points, 3));
 }
 
-/** A line from the tenth with the lowest errors to that with the highest, a dot at the middle. */
+/** For each decile, a line from the 10th to the 90th percentile of the errors, with a dot at the median. */
 export function errorsChart(errors: readonly Errors[]): string {
   const ends = errors.flatMap(({ low, high }) => [low, high]);
   const place = (i: number) => (i + 0.5) / errors.length;
@@ -116,7 +116,7 @@ export function errorsChart(errors: readonly Errors[]): string {
   const bars = errors.map(({ low, middle, high }, i) => {
     return plot.line('reach', [i, low], [i, high]) + plot.dots('now', [[i, middle]], 4);
   });
-  // The line goes from edge to edge: the scale has the middles of the tenths.
+  // The deciles are centred on whole numbers, so the zero line extends by 0.5 to reach the edges.
   const none = plot.line('level', [-0.5, 0], [errors.length - 0.5, 0]);
   return framed(panel, none + bars.join(''));
 }

@@ -31,13 +31,13 @@ type JudgedPage = {
   | { readonly report: NumberReport; readonly curves: NumberCurves }
 );
 
-/** Largest confusion matrix; above it, mistakes are listed. */
+/** Maximum number of classes for a confusion matrix. With more, the most frequent mistakes are listed. */
 const matrixMax = 20;
 const classesMax = 100;
 
 const shown = (text: string) => escaped(unbroken(text));
 
-/** Confusion matrix: rows are true classes, columns predicted ones. Darker cells have more of their row. */
+/** Confusion matrix: rows are true classes, columns predicted ones. Darker cells hold a larger share of their row. */
 function confusionPart({ classes, confusion, mistakes }: ClassReport): string {
   const names = classes.map(nameOf);
   if (confusion === undefined || classes.length > matrixMax) {

@@ -1,4 +1,4 @@
-// The package of code that a host gets, and the remote command that unpacks it: see protocol.ts.
+// The package of code that is sent to a remote host, and the remote command that unpacks it: see protocol.ts.
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -16,7 +16,7 @@ const program = [
   'const quit=()=>process.exit(1);',
   'process.on("exit",()=>{if(folder)fs.rmSync(folder,{recursive:true,force:true})});',
   'for(const name of ["SIGINT","SIGTERM","SIGHUP"])process.on(name,quit);',
-  // A warning of schedulers: it must neither open Node's debugger nor end the process.
+  // Batch schedulers send these as warnings. They must neither open Node's debugger nor end the process.
   'for(const name of ["SIGUSR1","SIGUSR2"])process.on(name,()=>{});',
   'const input=process.stdin;',
   'process.stdout.on("error",quit);',
@@ -56,9 +56,9 @@ function u32(value: number): Buffer {
 }
 
 /**
- * The code of this version as one block: the files beside `hostEntry`, the kernels, package.json. Any folder of
- * code becomes build/dist there, because files find each other by their places. @throws ERR_CONFIG when the package
- * cannot be read.
+ * Packs this version's code into one block: the files next to `hostEntry`, the kernels, and package.json. The code
+ * always goes into build/dist, because its files find each other by relative paths.
+ * @throws ERR_CONFIG if the package cannot be read
  */
 export function packCode(hostEntry: URL): Buffer {
   const dist = fileURLToPath(new URL('.', hostEntry));

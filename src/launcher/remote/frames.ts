@@ -1,8 +1,8 @@
-// Messages over the standard streams of ssh: u32 length, little-endian, then JSON. Both sides may
-// run other versions of Node, so nothing here depends on the engine.
+// Framing of messages over the standard streams of ssh: u32 length, little-endian, then JSON. The two sides may run
+// different versions of Node, so nothing here depends on the engine.
 //
-// JSON has neither bytes nor all numbers: { "$bytes": base64 } and { "$number": "NaN" } stand for
-// them. No message has keys that begin with $.
+// JSON has no bytes and no non-finite numbers, so they are written as { "$bytes": base64 } and { "$number": "NaN" }. No
+// message has keys that begin with $.
 import { SystemError } from '../../base/errors.ts';
 
 /** Predictions travel in pieces of 64 KiB; all frames are far smaller than this. */
@@ -10,7 +10,7 @@ const frameBytesMax = 16 * 1024 * 1024;
 const prefixBytes = 4;
 
 function toJson(this: Readonly<Record<string, unknown>>, key: string, value: unknown): unknown {
-  // The original value, as a Buffer's own toJSON was called first.
+  // Reads the original value, because `value` has already been through a Buffer's toJSON.
   const bytes = this[key];
   if (bytes instanceof Uint8Array) return { $bytes: Buffer.from(bytes).toString('base64') };
   if (typeof value === 'number' && !Number.isFinite(value)) return { $number: String(value) };

@@ -1,5 +1,5 @@
-// Messages between the launcher and a host that ssh reaches, over the standard streams of the remote command. They
-// contain those of channel.ts; the host process is the same as on this machine.
+// Messages between the launcher and a remote host, over the standard streams of the ssh command. They include the
+// messages of channel.ts: the host process is the same as a local one.
 //
 //   launcher                         remote: node -e (bootstrap.ts)
 //            <--- stdout  a line: perpetuum-host 1 {"node":"20.19.0","cores":8}
@@ -9,16 +9,16 @@
 //            ---> job, stop            to the host process
 //            ---> beat                 every limits.aliveMs
 //            <--- ready, event, …      from the host process
-//            <--- note                 for people
+//            <--- note                 a message for the user
 //            <--- exit                 the host process is gone, and the folder too; the last frame
-//            <--- stderr               what anybody writes, as it is
+//            <--- stderr               output of all remote processes, unchanged
 //
-// The end of stdin, or silence on it, is the launcher's end: the relay kills the host process,
-// removes the folder and ends. Should the relay be killed itself, the host process does the same.
+// If stdin ends or falls silent, the launcher is gone: the relay kills the host process, removes the folder and exits.
+// If the relay itself is killed, the host process removes the folder and exits.
 import type { FromHost, ToHost } from '../channel.ts';
 
 export type ToRelay =
-  /** `entry`: the host's file in the package; `cwd`: where relative paths begin, if it is there. */
+  /** `entry`: the host's entry file in the package. `cwd`: the working directory, used if it exists on the host. */
   | { readonly kind: 'start'; readonly entry: string; readonly cwd: string }
   | { readonly kind: 'beat' }
   | ToHost;
@@ -28,7 +28,7 @@ export type FromRelay =
   | { readonly kind: 'note'; readonly text: string }
   | { readonly kind: 'exit'; readonly code: number | null; readonly signal: string | null };
 
-/** Begins the first line of the remote command. Output of a login shell comes earlier. */
+/** Prefix of the remote command's first line. A login shell may print other text before it. */
 export const helloMark = 'perpetuum-host 1 ';
 
 export type Hello = { readonly node: string; readonly cores: number };

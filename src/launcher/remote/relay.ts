@@ -1,5 +1,5 @@
-// The relay: passes messages between the launcher's frames and the host process on a host that ssh reaches, and
-// cleans up there. It outlives the host process in any case. See protocol.ts.
+// The relay runs on a remote host. It passes messages between the launcher and the host process, and cleans up after
+// that process has ended. See protocol.ts.
 import { fork, type ChildProcess } from 'node:child_process';
 import { existsSync, rmSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -24,7 +24,7 @@ type HostListener = {
   readonly finish: (code: number | null, signal: string | null) => void;
 };
 
-/** Starts the host process from the unpacked code, in a folder with the launcher's path if this host has one. */
+/** Starts the host process from the unpacked code, in the launcher's working directory if that exists here. */
 function startHost(
   folder: string,
   { entry, cwd }: Extract<ToRelay, { kind: 'start' }>,
@@ -36,7 +36,7 @@ function startHost(
     send({ kind: 'note', text });
   }
   const host = fork(join(folder, 'build/dist', entry), [folder], {
-    // `execArgv` leaves out the option with this process's own program text.
+    // An explicit `execArgv`, so that the child does not inherit this process's `-e` program.
     cwd: here,
     serialization: 'advanced',
     execArgv: [...hostFlags],
@@ -72,7 +72,7 @@ export function serveRelay({ folder, rest, input, output, exit }: RelayEnvironme
     if (ended) return;
     ended = true;
     rmSync(folder, { recursive: true, force: true });
-    // If the launcher is gone, the write fails, and calls back nevertheless.
+    // If the launcher is gone, the write fails, but the callback still runs.
     send({ kind: 'exit', code, signal }, () => exit(0));
   };
   const quit = () => {

@@ -1,4 +1,4 @@
-// The launcher's end of the connection to a host that ssh reaches: see protocol.ts.
+// The launcher's end of the ssh connection to a remote host: see protocol.ts.
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import type { Fault } from '../../base/errors.ts';
 import type { ToHost } from '../channel.ts';
@@ -12,23 +12,23 @@ import { nodeFault, noSshFault, sshCommand, sshFault } from './ssh.ts';
 
 export type RemoteOptions = {
   readonly ssh: readonly string[];
-  /** As ssh takes it. */
+  /** `host` or `user@host`. */
   readonly host: string;
   /** The package of code (see packCode): the same for all hosts. */
   readonly code: Buffer;
-  /** The host's file in the package. */
+  /** The host's entry file in the package. */
   readonly entry: string;
   readonly cwd: string;
 };
 
-/** Number of bytes that a login shell may print before the output is taken for another program's. */
+/** Maximum bytes that a login shell may print before the greeting. */
 const bannerBytesMax = 64 * 1024;
 
-/** Waits for the line that begins the messages; everything before it is the output of a shell. */
+/** Waits for the greeting line that precedes the messages. Everything before it is shell output. */
 class Greeting {
   #text = Buffer.alloc(0);
 
-  /** The greeting, and the bytes behind its line. @throws when too many other bytes come first */
+  /** Returns the greeting and the bytes after it, once it is complete. @throws if too many other bytes come first */
   push(piece: Buffer): { hello: Hello; rest: Buffer } | undefined {
     this.#text = Buffer.concat([this.#text, piece]);
     const mark = this.#text.indexOf(`\n${helloMark}`);
@@ -65,7 +65,7 @@ class RemoteRank implements RankProcess {
     // A separate session: Ctrl-C in the terminal must not end ssh before the host has stopped.
     const ssh = spawn(command, words, { stdio: ['pipe', 'pipe', 'pipe'], detached: true });
     this.#ssh = ssh;
-    // After such an error the host is about to end, and its exit is reported.
+    // Stream errors are ignored: ssh is about to end, and its exit is reported instead.
     ssh.stdin.on('error', () => undefined);
     ssh.stdout.on('error', () => undefined);
     ssh.stdout.on('data', (piece: Buffer) => this.#read(piece));
@@ -80,7 +80,7 @@ class RemoteRank implements RankProcess {
 
   send(message: ToHost): void {
     if (this.#hello !== undefined) return this.#write(message);
-    // Without a host process there is nothing to stop properly.
+    // There is no host process yet, so there is nothing to stop gracefully.
     this.#ssh.stdin.end();
     endChild(this.#ssh, 'SIGTERM');
   }
@@ -90,7 +90,7 @@ class RemoteRank implements RankProcess {
   }
 
   kill(): void {
-    // For the relay this is the launcher's end: it kills the host process and removes its files.
+    // When stdin ends, the relay kills the host process and removes its files.
     this.#ssh.stdin.end();
     if (this.#hello === undefined) endChild(this.#ssh, 'SIGTERM');
   }
@@ -140,7 +140,7 @@ class RemoteRank implements RankProcess {
     else if (message.kind !== 'exit') this.#listener.message(message);
     else {
       this.#exited = message;
-      // The last output may come by the other stream.
+      // Waits for the last output, which may still arrive on stderr.
       setTimeout(() => this.#end(null), lastWordsMs);
     }
   }

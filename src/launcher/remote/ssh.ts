@@ -2,7 +2,7 @@
 import type { Fault } from '../../base/errors.ts';
 import { remoteCommand } from './bootstrap.ts';
 
-/** No questions, no endless waits, and none of the user's own forwardings and commands. */
+/** ssh options: no prompts, no endless waits, and no forwardings or commands from the user's config. */
 const settings = [
   'BatchMode=yes',
   'ConnectTimeout=10',
@@ -30,7 +30,7 @@ export function sshCommand(
 /** The oldest Node that the package runs on, as in its package.json. */
 const nodeMin = { major: 20, minor: 19 } as const;
 
-/** The reason why a host's version of Node does not suffice. */
+/** The error for a host whose Node is too old; undefined if the version is fine. */
 export function nodeFault(host: string, version: string): Fault | undefined {
   const [major = 0, minor = 0] = version.split('.').map(Number);
   const { major: least, minor: leastMinor } = nodeMin;

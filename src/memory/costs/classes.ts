@@ -1,4 +1,4 @@
-// Costs of kernels of softmax regression: see ../costs.ts. Weights are a row of classes for each column.
+// Costs of the softmax regression kernels: see ../costs.ts. Each column has a row of weights, one per class.
 import type { Costs, Data } from '../cost.ts';
 import { chosenBytes, exponential, rowsOf } from './rows.ts';
 
@@ -11,8 +11,8 @@ type Arguments = {
 };
 
 /**
- * Rows times weights, and back if `passes` is 2: `passes` multiply-adds for each entry and class, and `each`
- * operations for each row and class.
+ * Cost of rows × weights, plus the backward product if `passes` is 2: `passes` multiply-adds per entry and class, and
+ * `each` operations per row and class.
  */
 function softmax(data: Data, args: Arguments, passes: number, each: number, laneBytes = 4) {
   const { bytes, entries } = rowsOf(data, args);

@@ -3,7 +3,7 @@ import type { Costs } from '../cost.ts';
 import { chosenBytes, rowsOf } from './rows.ts';
 
 export const clusters: Costs = {
-  /** Computed as if bounds had saved no distances: after many passes, the result is far above the machine's limit. */
+  /** Ignores the distances that bounds skip. So after many passes, the speed appears far above the machine's limit. */
   kmeans_assign(args, data) {
     const { bytes, entries } = rowsOf(data, args);
     const { count, d, rowBytes } = args;

@@ -3,7 +3,7 @@ import type { Costs, Data } from '../cost.ts';
 
 const looks = 1024;
 
-/** Number of ratings in runs { user, length } of users before `end`; if there are many runs, estimated from some. */
+/** Number of ratings of users below `end`, from runs { user, length }. Sampled if there are many runs. */
 function ratingsOf(data: Data, runCount: number, runs: number, end = Infinity): number {
   const most = Math.min(runCount, looks);
   let found = 0;
@@ -16,7 +16,7 @@ function ratingsOf(data: Data, runCount: number, runs: number, end = Infinity): 
 
 type Chosen = Readonly<Record<'runCount' | 'end' | 'rowBytes' | 'runs' | 'code', number>>;
 
-/** A row of one side is added to one of the other for each rating. */
+/** For each rating, a user's row is added to an item's row, or the other way round. */
 function choices({ runCount, end, rowBytes, runs, code }: Chosen, data: Data) {
   const ratings = ratingsOf(data, runCount, runs, end);
   return {

@@ -1,7 +1,7 @@
 // Costs of kernels of vectors, rows and small systems: see ../costs.ts.
 import type { Costs } from '../cost.ts';
 
-/** Cost of n numbers of `bytes` bytes, read and written together. */
+/** Cost of a loop over n elements, with `bytes` read or written and `operations` per element. */
 const vector = (n: number, bytes: number, operations: number) => ({
   bytes: n * bytes,
   operations: n * operations,

@@ -5,7 +5,7 @@ import { rowsOf } from './rows.ts';
 
 const looks = 256;
 
-/** Number of entries in listed columns, or in those at the next positions; estimated from some if there are many. */
+/** Number of entries in the listed columns, or in `count` adjacent ones. Sampled if there are many. */
 function entriesOf(
   data: Data,
   { count, list, map, starts }: { count: number; list: number; map: number; starts: number },
@@ -22,7 +22,7 @@ function entriesOf(
   return most === 0 ? 0 : (found * count) / most;
 }
 
-/** For each entry a value of a vector over the rows, at an unpredictable place; `last`: an entry of a late row. */
+/** Each entry makes a random access to a vector over the rows. `last`: an entry with a high row index, for the size. */
 const scattered = (data: Data, entries: number, last: number) => ({
   bytes: entries * 8,
   operations: 2 * entries,
@@ -36,7 +36,7 @@ const lateEntry = (data: Data, { starts, entries }: { starts: number; entries: n
 
 const placesBytes = 32;
 
-/** Entries of slots [first, last) in all partitions, and of the new slots in an average row. */
+/** `own`: entries of slots [first, last) in all partitions. `products`: these times the entries of an average row. */
 function gramEntries(
   data: Data,
   at: { partitions: number; places: number; first: number; last: number; list: number },
@@ -87,7 +87,7 @@ export const linear: Costs = {
   },
   gram_sparse({ partitions, places, first, last, list, count }, data) {
     const { own, products } = gramEntries(data, { partitions, places, first, last, list });
-    // Rows of G ascend: on average half of a row's products are needed.
+    // Entries in a row of G ascend, so on average half of a row's products are needed.
     const wanted = products / 2;
     const bytes = 8 * (own + wanted) + 4 * (last - first) * count;
     return { bytes, operations: 2 * wanted, loads: own };

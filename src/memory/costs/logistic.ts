@@ -4,7 +4,7 @@ import { exponential, rowsOf } from './rows.ts';
 
 type Arguments = Parameters<typeof rowsOf>[1];
 
-/** Each entry meets `passes` vectors over the columns; each row has `rowBytes` besides. */
+/** Each entry is multiplied with `passes` vectors over the columns. Each row adds `rowBytes` and `each` operations. */
 function overRows(data: Data, args: Arguments, passes: number, rowBytes: number, each: number) {
   const { bytes, entries } = rowsOf(data, args);
   return {
@@ -20,10 +20,10 @@ export const logistic: Costs = {
   losses_evaluate: (args, data) => overRows(data, args, 2, 48, 4 * exponential),
   logistic_product: (args, data) => overRows(data, args, 2, 8, 2),
   logistic_diagonal: (args, data) => overRows(data, args, 1, 8, 1),
-  /** Counts all rows: from a sample it is unknown how many of them have a weight. */
+  /** Counts all rows, because a sample does not tell how many of them have a weight. */
   logistic_gram({ k, ...args }, data) {
     const { bytes, entries } = rowsOf(data, args);
-    // Entries of features with slots, as if these were as frequent as the others.
+    // Entries per row of the features with slots, assuming that they are as frequent as the others.
     const picked = Math.min(k, (entries / Math.max(1, args.count)) * Math.min(1, k / args.d) + 1);
     return { bytes: bytes + 2 * k * k, operations: args.count * picked * picked };
   },

@@ -1,10 +1,10 @@
-// Cost of reading rows of a directory, for each storage: the basis of the costs of kernels over rows. If there are
-// many rows, it is estimated from some, since costs must not take as long as the call.
+// The cost of reading the rows of a directory, for each storage format. The costs of kernels over rows build on it.
+// Many rows are sampled, because computing a cost must be much faster than the call.
 import type { Data } from '../cost.ts';
 
 /** Arguments of kernels over rows: see assembly/data.ts. */
 type RowArguments = {
-  /** 0 rows of u8, 1 of f32, 2 entries of a column and an f32 value. */
+  /** 0: dense u8. 1: dense f32. 2: sparse, with a column index and an f32 value per entry. */
   readonly storage: number;
   readonly count: number;
   readonly directory: number;
@@ -43,7 +43,7 @@ export function rowsOf(data: Data, rows: RowArguments): Rows {
   return { bytes: each + entryBytes * count, entries };
 }
 
-/** Bytes of the weight rows that entries of `columns` columns choose: each row is read once. */
+/** Bytes of the weight rows that `entries` entries touch. Each of the `columns` weight rows is read at most once. */
 export function chosenBytes(entries: number, columns: number, rowBytes: number): number {
   return Math.min(entries, columns) * rowBytes;
 }

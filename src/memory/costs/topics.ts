@@ -1,10 +1,10 @@
-// Costs of kernels of topic models: see ../costs.ts. The cost of a token depends on the topics that its document
-// and its word have; the minimum is to find its document in memory.
+// Costs of the topic model kernels: see ../costs.ts. The real cost of a token depends on the topics of its document and
+// its word. The minimum is one random access to its document.
 import type { Costs, Data } from '../cost.ts';
 
 type Words = { readonly first: number; readonly last: number; readonly plan: number };
 
-/** Tokens of the listed words [first, last), and of all words before them. */
+/** Token counts: `tokens` for the listed words [first, last), and `all` for every word up to `last`. */
 function tokensOf(data: Data, { first, last, plan }: Words) {
   const starts = data.address(plan + 16);
   const end = data.i32(starts + 8 * last + 4);
