@@ -1,4 +1,4 @@
-// Dates of documents: which forms a column may have, judged when all of it has been read.
+// Dates of documents: decides which formats a date column may have, once the whole column has been read.
 
 /** Bits of the forms, as in assembly/parse/dates.ts. */
 const form = {
@@ -9,7 +9,7 @@ const form = {
   serial: 256,
   unix: 512,
 } as const;
-/** A note of the text kernel: a date was read with the day first, and could have the month first as well. */
+/** Flag set by the text kernel: a date was read day-first, but is also valid month-first. */
 const either = 1024;
 export const anyForm = 1023;
 
@@ -22,8 +22,8 @@ const names = {
 };
 
 /**
- * Forms with which the column is read again, after it was read with any form: numbers of two kinds are refused, and
- * the month comes first if it does so in all unambiguous dates.
+ * Date formats allowed in a second pass, given the flags of a first pass that allowed all. Only one numeric format is
+ * allowed. Dates are read month-first if all unambiguous dates are month-first.
  */
 export function formsAfter(notes: number): { readonly forms: number; readonly dates?: string } {
   const seen = numbers.filter((bit) => (notes & bit) !== 0);

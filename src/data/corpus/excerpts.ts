@@ -1,4 +1,4 @@
-// Excerpts of documents in files: the few that a page shows are read again, so that no text is kept in memory.
+// Excerpts of documents for pages. The few that are shown are re-read from their files, so no text stays in memory.
 import type { Session } from '../load/session.ts';
 import { splitCells } from '../probe/cells.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
@@ -6,9 +6,9 @@ import { documentColumns } from './columns.ts';
 import { linesOf } from './pieces.ts';
 import type { CorpusOptions } from './options.ts';
 
-/** User-perceived characters: a letter with its marks is one, and so is a family of emoji. */
+/** Maximum length of an excerpt in graphemes: a letter with its accents is one, and so is a family emoji. */
 const CHARACTERS = 200;
-/** Length of the text that is examined: a user-perceived character may have 40. */
+/** Code units that are examined for an excerpt: allows 40 per grapheme. */
 const EXCERPT_CHARACTERS = 40 * CHARACTERS;
 
 let segmenter: Intl.Segmenter | undefined;
@@ -22,13 +22,13 @@ export function excerptOf(text: string, isWhole: boolean): string {
     if (characters.length === CHARACTERS) return `${characters.join('').trimEnd()}…`;
     characters.push(segment);
   }
-  // The last character may have lost a part.
+  // The last grapheme may be cut off, so it is dropped.
   return isWhole ? line : `${characters.slice(0, -1).join('').trimEnd()}…`;
 }
 
 const isBlank = (line: string) => /^[ \t\r]*$/.test(line);
 
-/** The texts of documents: the lines of a file, or a field of those that are rows of a table. */
+/** How to get documents from a file: each line of plain text, or the text field of each row of a table. */
 function textsBy(probe: Probe, options: CorpusOptions) {
   if (probe.format !== 'csv') return { first: 1, isDocument: () => true, textOf: String };
   const { textField: text } = documentColumns(probe, options);
@@ -40,7 +40,7 @@ function textsBy(probe: Probe, options: CorpusOptions) {
   };
 }
 
-/** `documents`: their numbers, ascending. */
+/** `documents`: indices of the wanted documents, ascending. */
 export async function excerptsOf(
   session: Session,
   probes: readonly Probe[],

@@ -1,6 +1,6 @@
-// The words of texts: selects them, counts the documents that have them, and numbers them. Loader threads number
-// words as they come (assembly/parse/words.ts), so the numbers depend on time; the vocabulary does not, for it is
-// sorted.
+// Builds the vocabulary of texts: selects words, counts their document frequencies, and numbers them. Loader threads
+// number words in order of arrival (assembly/parse/words.ts), which depends on timing. The final vocabulary is sorted,
+// so it is deterministic.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { readAddress, readInteger } from '../../memory/address.ts';
@@ -14,14 +14,14 @@ import { vocabularyOf } from './vocabulary.ts';
 import type { TextOptions } from './options.ts';
 import { countUp, filledWith, sumOf } from '../lists.ts';
 
-/** Default limits of a word: fewest documents that have it, and their largest share. */
+/** Default bounds of a word's document frequency: a minimum count, and a maximum share of all documents. */
 export const MIN_DOCUMENTS = 2;
 export const MAX_SHARE = 1;
 
-/** Bytes of text that show its language, and files that they are taken from. */
+/** Size of the sample for language detection: total bytes, and the maximum number of files. */
 const [sampleBytes, sampleFiles] = [1 << 16, 16];
 
-/** The language of most of these files, the same on all hosts: rank 0 reads them. */
+/** Detects the language from a sample of the files. Rank 0 reads them, so all hosts agree. */
 function languageIn(session: Session, paths: readonly string[]): Promise<Language> {
   return session.byFirst(async () => {
     const words: string[] = [];
@@ -37,7 +37,7 @@ function languageIn(session: Session, paths: readonly string[]): Promise<Languag
   });
 }
 
-/** The words of an option: a language, a file, or none; without the option the stop words of the texts' language. */
+/** Resolves the stop words. `asked` is a language, a file or 'none'; by default the language is detected. */
 export async function stopWordsOf(
   session: Session,
   asked: string | undefined,
@@ -50,15 +50,15 @@ export async function stopWordsOf(
 
 const room = (bytes: number) => Math.min(limits.wordsMax, Math.ceil(bytes / 3 + 1024));
 
-/** A table of words. `known`: the given vocabulary; `stops`: number of the first word that is no stop word. */
+/** Creates the word table. Returns `known`, the given vocabulary, and `stops`, the first index after the stop words. */
 export async function openLexicon(
   session: Session,
   probes: readonly Pick<Probe, 'path' | 'bytes'>[],
   options: TextOptions & {
     readonly known: readonly string[];
-    /** Words side by side count, too. */
+    /** Also count pairs of adjacent words (bigrams). */
     readonly pairs?: boolean;
-    /** Numbers are words: they tell rows apart, and say nothing of a subject. */
+    /** Count numbers as words. They help to tell rows apart, but say nothing about a topic. */
     readonly numbers?: boolean;
   },
 ) {
@@ -87,7 +87,7 @@ type Lexicon = Awaited<ReturnType<typeof openLexicon>>;
 
 type Found = { readonly entry: number; readonly text: string; readonly documents: number };
 
-/** Words of the table that `least` to `most` of this host's documents have. */
+/** Words of the table that occur in at least `least` and at most `most` of this host's documents. */
 async function wordsHere(
   session: Session,
   { table }: Lexicon,
@@ -99,7 +99,7 @@ async function wordsHere(
   const to = arena.allocate(entries * 4);
   const [count = 0] = await session.steps([{ op: 'word_select', table, least, most, to }]);
   const [entriesAt, texts] = [readAddress(arena, table + 20), readAddress(arena, table + 28)];
-  // Nearly all words are ASCII: one string for all texts, and pieces of it.
+  // Nearly all words are ASCII, so decode the buffer once and slice the words from it.
   const bytes = Buffer.from(arena.memory.buffer, texts, header[1] ?? 0);
   const ascii = bytes.toString('latin1');
   const foreign = /[^\0-\x7f]/;
@@ -117,7 +117,7 @@ async function wordsHere(
   });
 }
 
-/** The numbers of documents with each word, on all hosts. */
+/** Document frequency of each word, summed over all hosts. */
 async function merged({ talk }: Session, own: readonly Found[]): Promise<Map<string, number>> {
   const all = await talk.exchange(own.map(({ text, documents }) => [text, documents] as const));
   const documents = new Map<string, number>();

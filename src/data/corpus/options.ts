@@ -3,25 +3,25 @@ import type { Corpus } from '../dataset.ts';
 import type { Watch } from '../load/session.ts';
 import type { FileForm } from '../probe/shapes.ts';
 
-/** Facts of the training set that later documents are read with. */
+/** Properties of the training set that are needed to read later documents the same way. */
 export type CorpusFacts = Pick<
   Corpus,
   'words' | 'vocabulary' | 'base' | 'sets' | 'cut' | 'phrases' | 'labelColumn'
 > & { readonly classes?: readonly string[] };
 
-/** Facts of a saved model about the documents that it was trained on. */
+/** Extracts the properties of the training corpus from the facts of a saved model. */
 export const corpusFacts = (facts: Readonly<Record<string, unknown>>): CorpusFacts =>
   ({ classes: [], vocabulary: [], ...facts }) as unknown as CorpusFacts;
 
 /** Options that divide texts into documents and words. */
 export type TextOptions = {
-  /** A language, as 'german', 'none', or a file with a word a line; default: the stop words of the texts' language. */
+  /** A language such as 'german', 'none', or a file with one word per line. Default: the detected language. */
   readonly stopWords?: string | undefined;
-  /** Fewest documents that have a word; default 2. */
+  /** Minimum number of documents that a word must occur in; default 2. */
   readonly minDocuments?: number | undefined;
   /** Largest share of the documents that may have a word; default 1. */
   readonly maxShare?: number | undefined;
-  /** Code points of the shortest word; default 2. */
+  /** Minimum length of a word, in code points; default 2. */
   readonly minLength?: number | undefined;
   /** Pairs of words that belong together count as one: united-states. */
   readonly phrases?: boolean | undefined;
@@ -37,15 +37,17 @@ export type CorpusOptions = Watch &
     readonly documents?: 'files' | 'lines' | undefined;
     /** The folders of the files are the classes of the documents. */
     readonly folderClasses?: boolean | undefined;
-    /** File with a word on each line: the words that a corpus has numbers for, or the only words that count in texts. */
+    /**
+     * File with one word per line. It names the word indices of a corpus, or lists the only words to count in texts.
+     */
     readonly vocabulary?: string | undefined;
-    /** CSV: names or 0-based numbers of columns; text, date or year, name or title, label. */
+    /** CSV columns, by name or 0-based index: the text, the date or year, the name or title, and the label. */
     readonly textColumn?: string | undefined;
     readonly dateColumn?: string | undefined;
     readonly nameColumn?: string | undefined;
     readonly label?: string | undefined;
     /** A document may have several labels, with commas between them: see `Corpus.sets`. */
     readonly several?: boolean | undefined;
-    /** The training set: words that it does not have are left out and counted. */
+    /** The training set. Words outside its vocabulary are skipped and counted. */
     readonly like?: CorpusFacts | undefined;
   };

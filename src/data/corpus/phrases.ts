@@ -1,5 +1,5 @@
-// Pairs of words that belong together, for --phrases: "united states" is one word then, united-states. They are found
-// in the first megabytes of the texts, by their normalized pointwise mutual information (Bouma 2009):
+// Finds collocations for --phrases: "united states" becomes the single word united-states. Word pairs in the first
+// megabytes of the texts are scored by normalized pointwise mutual information (Bouma 2009):
 //
 //   ln (p_ab / (p_a p_b)) / −ln p_ab        p: shares of all words; 0: by chance, 1: never apart
 import type { Session } from '../load/session.ts';
@@ -7,7 +7,7 @@ import { WORD } from '../parse/word.ts';
 import { linesOf } from './pieces.ts';
 import { countUp } from '../lists.ts';
 
-/** Pieces of text that are looked at, 32 MiB: pairs that matter are in them. */
+/** Maximum number of pieces of text to scan, 32 MiB in all: enough to find the pairs that matter. */
 const piecesMax = 128;
 const least = 0.55;
 const countMin = 10;
@@ -48,7 +48,7 @@ function chosen({ words, pairs, all }: Counts): readonly string[] {
     .map(([pair]) => pair);
 }
 
-/** Pairs in the texts of these files, the same on all hosts: rank 0 reads them. */
+/** Finds the phrases in these files. Rank 0 reads them, so all hosts agree. */
 export function findPhrases(
   session: Session,
   paths: readonly string[],

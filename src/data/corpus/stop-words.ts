@@ -1,5 +1,5 @@
-// Function words, which do not show the subject of a text, compiled for this library by part of speech. In lower case,
-// with apostrophes as in texts.
+// Stop words: function words that say nothing about the topic of a text. Compiled for this library by part of speech.
+// All are in lower case and keep their apostrophes.
 const english = [
   // articles, pronouns, determiners
   'a an the this that these those i me my mine myself we us our ours ourselves you your yours',
@@ -99,10 +99,10 @@ export const stopWordsIn = (language: Language): readonly string[] => [
   ...new Set(lists[language].flatMap((part) => part.split(' '))),
 ];
 
-/** Fewest different function words of another language than English: "door" is Dutch, too. */
+/** Distinct stop words needed to choose a language other than English. One is too few: "door" is also Dutch. */
 const differentMin = 4;
 
-/** The language with the most function words in a text; English if the text has none. */
+/** The language with the most distinct stop words among `words`; English if there are too few. */
 export function languageOf(words: readonly string[]): Language {
   const met = new Set(words);
   const counts = languages.map((language) => {

@@ -1,4 +1,4 @@
-// Corpora from texts: a line a document, or a field of a delimited line.
+// Loads a corpus from texts. A document is a line, or one field of a delimited line.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
@@ -17,10 +17,10 @@ import { vocabularyOf } from './vocabulary.ts';
 import type { CorpusOptions } from './options.ts';
 import { shareOf } from '../load/shares.ts';
 
-/** False for a model whose texts were not cut into words: a run of letters is one word, as in its training. */
+/** False for a model trained without word segmentation: each run of letters then stays one word, as in training. */
 const cutsWords = ({ like }: CorpusOptions) => like === undefined || like.cut === true;
 
-/** Labels in a column that is taken by its name alone may be missing. */
+/** True if the user asked for labels. A label column that is only detected by its name may have missing labels. */
 const areLabelled = ({ label, folderClasses }: CorpusOptions) =>
   label !== undefined || folderClasses === true;
 
@@ -32,11 +32,11 @@ async function knownWords(session: Session, { like, vocabulary }: CorpusOptions)
   throw new SystemError('ERR_CONFIG', `${rule}; train with --vocabulary`);
 }
 
-/** Bits of `lenient` in the rules, and of the notes on cells that were passed over: assembly/parse/text.ts. */
+/** Bits of `lenient` in the rules. Times `PASSED`, they flag skipped cells in the notes: assembly/parse/text.ts. */
 const passed = { dates: 1, labels: 2 };
 const PASSED = 2048;
 
-/** Note on a column of texts that was chosen by the length of its cells. */
+/** Warns if the text column was guessed from the length of its cells. */
 function textNotes(probe: Probe, options: CorpusOptions): readonly string[] {
   const { names, fields, doubts } = probe.shape as CsvShape;
   const { textField: text } = documentColumns(probe, options);
@@ -47,7 +47,7 @@ function textNotes(probe: Probe, options: CorpusOptions): readonly string[] {
   return [`column ${which} has the longest texts and is read; --text-column names another`];
 }
 
-/** Notes on cells that are no date or no label, and count as missing. `isLeftOut`: the whole label column is left out. */
+/** Warns of invalid dates and labels, which count as missing. `isLeftOut`: the whole label column is dropped. */
 function passedNotes(
   probe: Probe,
   options: CorpusOptions,
@@ -77,14 +77,14 @@ function planOf(
 ): FilePlan {
   if (probe.format !== 'csv') return { probe, rules };
   const { fields: columns, delimiter } = probe.shape as CsvShape;
-  // Dates of two kinds are refused: one of them is wrong, and nobody knows which.
+  // Mixed date formats are an error: one of them is wrong, and we cannot tell which.
   const areDated = options.dateColumn !== undefined || dates !== undefined;
   const lenient = (areDated ? 0 : passed.dates) | (areLabelled(options) ? 0 : passed.labels);
   const fields = { delimiter, columns, ...documentColumns(probe, options), forms, lenient };
   return { probe, rules: { ...rules, fields }, wording: { dates } };
 }
 
-/** Lines, or fields of lines. */
+/** Parses the documents: whole lines, or the text field of each line. */
 async function readLines(
   session: Session,
   probes: Probes,

@@ -1,4 +1,4 @@
-// A vocabulary file: a word a line, the first one is the first word of the corpus.
+// Reads a vocabulary file: one word per line, in the order of the corpus's word indices.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { quoted, errorAt } from '../parse/codes.ts';
@@ -6,7 +6,7 @@ import { bytesOf } from '../open/document.ts';
 import type { Session } from '../load/session.ts';
 import { placeIntegers, upTo } from '../lists.ts';
 
-/** Words as they stand in a list, without blanks around them; trailing empty lines do not count. */
+/** Splits a word list into trimmed lines, ignoring trailing empty lines. */
 function wordLines(text: string): string[] {
   const lines = text.replace(/^\uFEFF/, '').replace(/\s+$/, '');
   return lines === '' ? [] : lines.split('\n').map((line) => line.trim());
@@ -33,7 +33,7 @@ export async function vocabularyOf(session: Session, path?: string): Promise<rea
   return session.byFirst(async () => readWords(path, await session.files.fetched(path)));
 }
 
-/** Address of a map from the files' word numbers to the words of `known`, for files with another vocabulary. */
+/** For files with another vocabulary: allocates a map from their word indices to indices in `known`. */
 export function mapWords(
   session: Session,
   own: readonly string[],

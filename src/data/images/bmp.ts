@@ -1,9 +1,9 @@
-// BMP files as pixels.
+// Decodes BMP files.
 import type { Pixels } from './decode.ts';
 
 const [PLAIN, MASKS, ALPHA_MASKS] = [0, 3, 6];
 
-/** Reads a channel of a pixel as a byte. `mask`: the bits of the channel; without any, the channel is always `none`. */
+/** Returns a function that extracts the channel `mask` from a pixel as 0–255. If `mask` is 0, it returns `none`. */
 function channelBy(mask: number, none: number): (pixel: number) => number {
   if (mask === 0) return () => none;
   const shift = 31 - Math.clz32(mask & -mask);
@@ -11,13 +11,13 @@ function channelBy(mask: number, none: number): (pixel: number) => number {
   return (pixel) => Math.round((((pixel & mask) >>> shift) * 255) / most);
 }
 
-/** The colours of 16 and 32 bits, where the file says nothing else. */
+/** Default RGBA masks for 16 and 32 bits per pixel. */
 const usualMasks = {
   16: [0x7c00, 0x3e0, 0x1f, 0],
   32: [0xff0000, 0xff00, 0xff, 0],
 } as const;
 
-/** A returned text is the reason for a failure. */
+/** Returns the pixels, a string with the reason for a failure, or undefined for a truncated file. */
 export function decodeBmp(bytes: Buffer): Pixels | string | undefined {
   const [start, own] = [bytes.readUInt32LE(10), bytes.readUInt32LE(14)];
   const [width, signed] = [bytes.readInt32LE(18), bytes.readInt32LE(22)];
@@ -32,7 +32,7 @@ export function decodeBmp(bytes: Buffer): Pixels | string | undefined {
   const channels = masks.map((mask, i) => channelBy(mask, i < 3 ? 0 : 255));
   const data = new Uint8Array(width * height * 4);
   for (let y = 0; y < height; y++) {
-    // The last line comes first, but for a negative height.
+    // Rows are stored bottom-up, unless the height is negative.
     const line = start + (signed < 0 ? y : height - 1 - y) * lineBytes;
     for (let x = 0; x < width; x++) {
       const to = (y * width + x) * 4;

@@ -1,4 +1,4 @@
-// Image files as pixels. Loaded with the first image: the decoders of JPEG and WebP are WebAssembly modules.
+// Decodes image files to pixels. Imported on first use, because the JPEG and WebP decoders are WebAssembly modules.
 import parsePng from 'pngjs/lib/parser-sync.js';
 import { decodeBmp } from './bmp.ts';
 import { jpegModule, openJpeg, openWebp, webpModule } from './codecs.ts';
@@ -6,7 +6,7 @@ import { decodeGif } from './gif.ts';
 import { formatOf, WIDE_BITS, type ImageFormat } from './header.ts';
 import { decodeTiff } from './tiff.ts';
 
-/** Four numbers a pixel: red, green, blue and alpha, from 0 to the largest that the array can have. */
+/** RGBA, four values per pixel, each from 0 to the maximum of the array's element type. */
 export type Pixels = {
   readonly width: number;
   readonly height: number;
@@ -19,7 +19,7 @@ type Codec = { decode(bytes: Uint8Array, ...turned: readonly boolean[]): Pixels 
 /** Messages of the decoders about the current file. */
 const said: string[] = [];
 
-/** Opens a decoder at its first file. `turned`: arguments that make the decoder turn pictures upright. */
+/** Returns a decode function that starts its codec lazily. `turned`: extra arguments that rotate images upright. */
 function openCodec(open: typeof openJpeg, binary: Uint8Array, turned: readonly boolean[]) {
   let codec: Promise<Codec> | undefined;
   const start = () =>
@@ -39,7 +39,7 @@ function openCodec(open: typeof openJpeg, binary: Uint8Array, turned: readonly b
     try {
       return decoder.decode(bytes, ...turned) ?? undefined;
     } catch {
-      // The decoder has aborted, and left its memory as it was.
+      // The decoder aborted without cleaning up its memory, so the next file gets a new one.
       codec = undefined;
       return undefined;
     }
@@ -51,7 +51,7 @@ const readWebp = openCodec(openWebp, webpModule, []);
 
 async function decodeJpeg(bytes: Uint8Array): Promise<Pixels | string | undefined> {
   const pixels = await readJpeg(bytes);
-  // A truncated file has pixels too: grey ones.
+  // libjpeg only warns about a truncated file, and fills it up with grey pixels.
   if (said.some((text) => /premature end of jpeg/i.test(text))) return undefined;
   const isCmyk = said.some((text) => /color conversion/i.test(text));
   return (
@@ -81,7 +81,7 @@ const decoders: Readonly<Record<ImageFormat, Decode>> = {
   TIFF: decodeTiff,
 };
 
-/** Decodes the pixels, rotated upright; a text is the reason for a failure. `deep`: keeps channels of two bytes. */
+/** Returns the upright pixels, or a string with the reason for a failure. `deep`: keep 16-bit channels. */
 export async function decodeImage(bytes: Buffer, deep: boolean): Promise<Pixels | string> {
   const format = formatOf(bytes);
   try {

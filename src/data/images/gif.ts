@@ -1,9 +1,9 @@
-// GIF files as pixels; of an animation the first picture.
+// Decodes GIF files. Only the first frame of an animation is read.
 import type { Pixels } from './decode.ts';
 import { unpackLzw } from './lzw.ts';
 
 const [IMAGE, EXTENSION, CONTROL] = [0x2c, 0x21, 0xf9];
-/** First line and distance of the lines of an interlaced picture, in the order of the file. */
+/** First row and row step of each interlacing pass, in file order. */
 const interlaced = [
   [0, 8],
   [4, 8],
@@ -22,7 +22,7 @@ function linesOf(height: number, isInterlaced: boolean): readonly number[] {
   );
 }
 
-/** Data in blocks of up to 255 bytes, each behind its length; and the place behind them. */
+/** Joins length-prefixed blocks of up to 255 bytes. Returns the data and the offset after the last block. */
 function joinBlocks(bytes: Buffer, from: number): readonly [data: Buffer, end: number] {
   const blocks: Buffer[] = [];
   let at = from;

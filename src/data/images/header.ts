@@ -1,10 +1,10 @@
-// Formats of images, and their sizes and colours, from the first bytes of their files.
+// Reads the format, size and channels of an image from its file header.
 import type { ImageShape } from '../dataset.ts';
 
-/** Reads `length` bytes of a file from a place on, or fewer at the end of the file. */
+/** Reads `length` bytes at offset `at`, or fewer at the end of the file. */
 export type Reader = (at: number, length: number) => Buffer;
 
-/** Bytes that show the format of a file. */
+/** Number of leading bytes that identify the format. */
 export const MAGIC_BYTES = 12;
 
 const formats = {
@@ -19,13 +19,13 @@ export type ImageFormat = keyof typeof formats;
 
 /** Names of the formats that are read, for messages. */
 export const imageFormats = 'PNG, JPEG, WebP, BMP, GIF or TIFF';
-/** Extensions of the files of images, and names with one of them. */
+/** File extensions of images, and a pattern for file names that have one. */
 export const imageEnds = 'png|jpe?g|webp|bmp|gif|tiff?';
 export const imageName = new RegExp(`\\.(${imageEnds})$`, 'i');
 
 const textOf = (head: Uint8Array) => Buffer.from(head.subarray(0, MAGIC_BYTES)).toString('latin1');
 
-/** The format of an image that is read, by the first bytes of its file. */
+/** Detects a supported image format from the first bytes of a file. */
 export function formatOf(head: Uint8Array): ImageFormat | undefined {
   const text = textOf(head);
   return (Object.keys(formats) as ImageFormat[]).find((format) => formats[format].test(text));
@@ -39,7 +39,7 @@ const others: readonly (readonly [name: string, begins: RegExp])[] = [
   ['HEIC', /^[^]{4}ftyp(hei|hev|mif)/],
 ];
 
-/** The name of a format of images that is not read, by the first bytes; undefined for anything else. */
+/** Names a known but unsupported image format from the first bytes; undefined for anything else. */
 export function otherFormat(head: Uint8Array): string | undefined {
   const text = textOf(head);
   return others.find(([, begins]) => begins.test(text))?.[0];
@@ -49,14 +49,14 @@ export function otherFormat(head: Uint8Array): string | undefined {
 export const converted = (files: string) =>
   `convert them to PNG: magick mogrify -format png ${files}`;
 
-/** The numbers of a tag; none where the file lacks it. */
+/** Returns the values of a TIFF tag, or an empty list if the tag is absent. */
 export type Tags = (tag: number) => readonly number[];
 
-/** Bytes of a number, by its type: BYTE, SHORT and LONG. */
+/** Size in bytes of the TIFF field types BYTE, SHORT and LONG. */
 const numberBytes: Readonly<Record<number, 1 | 2 | 4>> = { 1: 1, 3: 2, 4: 4 };
 const countMax = 1 << 20;
 
-/** The directory of a TIFF file, for its first image; undefined for a damaged one. */
+/** Reads the tag directory of the first image in a TIFF file; undefined if it is damaged. */
 export function tagsOf(read: Reader): Tags | undefined {
   const head = read(0, 8);
   if (head.length < 8) return undefined;
@@ -87,13 +87,13 @@ export function tagsOf(read: Reader): Tags | undefined {
   };
 }
 
-/** True if all colours of a table are grey; `bytes`: length of an entry. */
+/** True if all colours of a palette are grey. `bytes`: size of one entry. */
 const areGrey = (colours: Uint8Array, bytes: number) =>
   colours.every((value, i) => i % bytes > 2 || value === colours[i - (i % bytes)]);
 
 const PALETTE = 3;
 
-/** True if all colours of a PNG's palette are grey. The palette stands before the pixels. */
+/** True if all colours of a PNG's palette are grey. The palette precedes the pixel data. */
 function isGreyPalette(read: Reader): boolean {
   for (let at = 33; ;) {
     const head = read(at, 8);
@@ -108,7 +108,7 @@ function isGreyPalette(read: Reader): boolean {
   }
 }
 
-/** Bits of a channel in files with two bytes for each channel. */
+/** Bit depth of files with two bytes per channel. */
 export const WIDE_BITS = 16;
 
 function sizeOfPng(read: Reader): ImageShape | undefined {
@@ -124,7 +124,7 @@ function sizeOfPng(read: Reader): ImageShape | undefined {
   };
 }
 
-/** True if Exif, a directory as in TIFF, records a camera held on its side: the orientation is 5 to 8. */
+/** True if the Exif orientation is 5 to 8, which swaps width and height. Exif is laid out as a TIFF directory. */
 function liesOnItsSide(segment: Buffer): boolean {
   if (segment.toString('latin1', 0, 6) !== 'Exif\0\0') return false;
   const tags = tagsOf((at, length) => segment.subarray(6 + at, 6 + at + length));
@@ -170,7 +170,7 @@ function sizeOfBmp(read: Reader): ImageShape | undefined {
   const head = read(0, 50);
   if (head.length < 50) return undefined;
   const [own, bits] = [head.readUInt32LE(14), head.readUInt16LE(28)];
-  // An older header has other places.
+  // Older, shorter headers have a different layout.
   if (own < 40) return undefined;
   const [width, height] = [head.readInt32LE(18), Math.abs(head.readInt32LE(22))];
   const colours = read(14 + own, 4 * (head.readUInt32LE(46) || 2 ** Math.min(bits, 8)));

@@ -1,4 +1,4 @@
-// Samples from images. A folder has a subfolder for each class; files that are named themselves have none.
+// Loads images as samples. A folder has one subfolder per class; files given directly get no class from a folder.
 //
 //   rank 0: list the files ──> measure them ──> one size for all      every host: decode the images of its own rows
 import { existsSync } from 'node:fs';
@@ -22,10 +22,10 @@ import type { LoadedSamples, SamplesOptions } from '../load/sample-options.ts';
 import { countsOf, someOf, sumOf, where } from '../lists.ts';
 import { classesOfSamples } from '../load/classes.ts';
 
-/** `named`: the images that a table names, in place of those in the paths. */
+/** `named`: images listed in a table, loaded instead of the files under the paths. */
 type ImagesOptions = SamplesOptions & { readonly named?: readonly ListedImage[] };
 
-/** Images of one size up to this stay as they are; all others get the longer side below. */
+/** Images that share one size keep it up to `KEPT_SIDE` pixels. Otherwise the longer side becomes `USUAL_SIDE`. */
 const KEPT_SIDE = 96;
 const USUAL_SIDE = 64;
 
@@ -34,7 +34,7 @@ type Size = Pick<ImageShape, 'width' | 'height'>;
 
 const sameSize = (a: Size, b: Size) => a.width === b.width && a.height === b.height;
 
-/** The images' own size if all have the same, reduced if it is large; a square for images of several sizes. */
+/** Default size: the images' common size, scaled down if it is large, or a square if their sizes differ. */
 function usualSize(images: readonly Size[]): Size {
   const [first = { width: USUAL_SIDE, height: USUAL_SIDE }] = images;
   if (!images.every((image) => sameSize(image, first)))
@@ -49,7 +49,7 @@ function usualSize(images: readonly Size[]): Size {
 /** The shape of the training data, else the requested one, else one that suits the images. */
 function chooseShape(
   images: readonly ImageShape[],
-  /** Bits of the brightest pixel; 0 where all pixels are bytes. */
+  /** Bits needed for the brightest pixel; 0 if all images are 8-bit. */
   depth: number,
   { imageSize, like }: Asked,
 ): ImageShape {
@@ -98,10 +98,10 @@ type Found = {
   readonly warnings: readonly string[];
 };
 
-/** Number of files that one task examines, and bytes of the files that one task decodes: some tenths of a second. */
+/** Work per task, a few tenths of a second: files for a measuring task, bytes for a decoding task. */
 const MEASURED = 256;
 const DECODED_BYTES = 1 << 21;
-/** Number of files whose pixels are sampled for the brightness of a data set. */
+/** Number of files sampled to find the bit depth, or to detect unsupported formats. */
 const LOOKED_AT = 32;
 
 /** Source of a file. A file that the user named may have come through a pipe, or be in memory. */
@@ -128,8 +128,8 @@ async function measure(
 }
 
 /**
- * Bits of the brightest pixel, if files have two bytes for each channel: sensors use 10 to 14 of the 16 bits. It is
- * measured in a few files. 0 for images of bytes.
+ * Bits needed for the brightest pixel in a sample of the 16-bit images: sensors use only 10 to 14 of the 16 bits.
+ * Returns 0 if all images are 8-bit.
  */
 async function depthOf(
   session: Session,
@@ -144,13 +144,13 @@ async function depthOf(
   return found.reduce((most, shape) => Math.max(most, shape?.depth ?? 0), 1);
 }
 
-/** Formats of images that are not read, and the command that converts their files; undefined where there are none. */
+/** A message that names the unsupported image formats among the files and a command to convert them, if any. */
 function foreignFormats(files: readonly NamedFile[]): string | undefined {
   const found = new Map<string, string>();
   for (const { path, name, folder } of files.slice(0, LOOKED_AT)) {
     const format = existsSync(path) ? otherFormat(headOf(path, MAGIC_BYTES)) : undefined;
     if (format === undefined || found.has(format)) continue;
-    // Files of all classes: web/*/*.webp.
+    // A glob that covers all class folders: web/*/*.webp.
     const between = Array<string>(name.split('/').length - 1).fill('*');
     const alike = `*${extname(path)}`;
     found.set(format, folder === undefined ? path : join(folder, ...between, alike));
@@ -160,7 +160,7 @@ function foreignFormats(files: readonly NamedFile[]): string | undefined {
   return `${[...found.keys()].join(' and ')} images are not read, ${converted(shown)}`;
 }
 
-/** All files, with the subfolders that they are in as labels. @throws ERR_DATA */
+/** Lists all files, each labelled with its subfolder. @throws ERR_DATA */
 async function labelledFiles(
   session: Session,
   paths: readonly string[],
@@ -170,7 +170,7 @@ async function labelledFiles(
   const files: ListedImage[] = [];
   for (const path of paths) {
     const parts = (await isFolder(path)) ? await partsOf(path) : undefined;
-    // A load with labels reads one part of a data set.
+    // If labels are needed, the path must be a single split of a data set, such as train.
     const isOne = labels === 'none' || (like !== undefined && compared !== true);
     if (parts !== undefined && !isOne) throw refuseParts(parts);
     for (const file of await namedFiles([path], session.files.homeOf)) {
@@ -181,7 +181,7 @@ async function labelledFiles(
   return files;
 }
 
-/** Names that cameras and programs number, which say nothing of a class. */
+/** Prefixes of file names that cameras and programs generate. They are not class names. */
 const NUMBERED =
   /^(img|image|dsc[nf]?|pxl|photo|pic|picture|scan|screenshot|frame|file|foto|bild)s?$/i;
 
@@ -192,8 +192,8 @@ function classIn(image: ListedImage): string | undefined {
 }
 
 /**
- * Classes by the names of the files, where no folder or table has any: each stands in several names. `known`: the classes
- * of a model.
+ * Takes classes from the file names if no folder or table gives any. Every class must occur in several names. With a
+ * trained model, at least one of them must be a class of the model.
  */
 function labelledByNames(
   images: readonly ListedImage[],
@@ -255,7 +255,7 @@ async function look(
 
 type Failed = NamedFile & { readonly why: string };
 
-/** Decodes images into rows from `x` on, one behind the other; damaged ones are no rows. */
+/** Decodes images into consecutive rows at address `x`. Damaged images are skipped. */
 async function decode(session: Session, images: readonly ListedImage[], image: ImageShape) {
   const { arena, control } = session;
   const stride = strideOf(image);
@@ -282,8 +282,7 @@ async function decode(session: Session, images: readonly ListedImage[], image: I
 }
 
 /**
- * The images of this host's rows. Damaged files are no rows: without them every host has another share, and all hosts
- * decode again.
+ * Decodes this host's share of the images. Dropping damaged files shifts the shares, so all hosts then decode again.
  */
 async function readOwn(session: Session, { images: all, image }: Found) {
   const { arena, world, talk } = session;
@@ -314,7 +313,7 @@ function numberOf(image: ListedImage): number {
 const hasLabel = (image: ListedImage, isNumeric: boolean) =>
   isNumeric ? !Number.isNaN(numberOf(image)) : image.label !== undefined;
 
-/** @throws ERR_DATA for images to learn from without a class, or without a number if a model is to learn numbers */
+/** @throws ERR_DATA if a training image has no class, or no number for a regression */
 function requireLabels(images: readonly ListedImage[], { like, labels }: SamplesOptions): void {
   const isNumeric = labels === 'number';
   const bare = images.find((image) => !hasLabel(image, isNumeric));

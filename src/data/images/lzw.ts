@@ -1,15 +1,15 @@
-// Data packed by Lempel, Ziv and Welch (1984), as GIF and TIFF files have it: codes stand for earlier sequences, each
-// one byte longer than another.
+// LZW decompression (Lempel, Ziv and Welch 1984) for GIF and TIFF. Each code stands for an earlier sequence plus one
+// byte.
 const codesMax = 4096;
 
 type Packing = {
   /** Bits of a single value. */
   readonly bits: number;
-  /** GIF: codes begin at the lowest bit of a byte. TIFF: at the highest, and grow one code earlier. */
+  /** True for GIF, whose codes are packed LSB first. TIFF packs MSB first, and widens codes one code earlier. */
   readonly isLowFirst: boolean;
 };
 
-/** At most `size` values; fewer from damaged data. */
+/** Returns `size` values, or fewer if the data is damaged. */
 export function unpackLzw(
   bytes: Uint8Array,
   size: number,
@@ -17,7 +17,7 @@ export function unpackLzw(
 ): Uint8Array {
   const out = new Uint8Array(size);
   const [clear, end] = [1 << bits, (1 << bits) + 1];
-  // The sequence of a code is the sequence of the code `before` it, and the value `last`.
+  // The sequence of a code is the sequence of `before[code]` followed by the value `last[code]`.
   const before = new Int32Array(codesMax);
   const last = Uint8Array.from({ length: codesMax }, (_, code) => code);
   const lengths = new Int32Array(codesMax).fill(1);

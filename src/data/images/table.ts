@@ -1,4 +1,4 @@
-// Images that a table names, with their classes or numbers: Kaggle and Keras' flow_from_dataframe have them like that.
+// Reads a table that lists image files with their labels, as Kaggle and Keras' flow_from_dataframe use.
 //
 //     labels.csv    filename,label          images/00.png    images/01.png
 //                   images/00.png,bar
@@ -23,17 +23,17 @@ export type ListedImage = NamedFile & { readonly label?: string };
 
 const HEAD_BYTES = 64 * 1024;
 const namedImage = new RegExp(`\\.(${imageEnds})(["'\\s,;|]|$)`, 'i');
-/** Larger tables do not list images. */
+/** A larger table is assumed not to be a list of images. */
 const TABLE_BYTES_MAX = 256 * 2 ** 20;
-/** Rows that show which column names the files. */
+/** Rows sampled to find the delimiter and the column of file names. */
 const LOOKED_AT = 50;
 
-/** The images that a cell may mean: more than one where several folders have an image of this name. */
+/** Returns the images that a cell may refer to: several if the name occurs in several folders. */
 type Find = (cell: string) => readonly NamedFile[];
 
 const withoutFolders = (name: string) => name.slice(name.lastIndexOf('/') + 1);
 
-/** Images below a folder, by their names with and without folders and extension: Kaggle's tables leave both out. */
+/** Indexes the images under a folder by name, also without folders or extension: Kaggle's tables omit both. */
 async function finderIn(folder: string): Promise<Find> {
   const whole = new Map<string, readonly NamedFile[]>();
   const known = new Map<string, NamedFile[]>();
@@ -51,7 +51,7 @@ async function finderIn(folder: string): Promise<Find> {
   return (cell) => whole.get(cell) ?? known.get(cell) ?? known.get(withoutFolders(cell)) ?? [];
 }
 
-/** Finds images by their paths, which begin at a folder; for a path on another machine the end of the path counts. */
+/** Resolves paths relative to `folder`. For an absolute path from another machine, its suffixes are tried too. */
 function finderBeside(folder: string): Find {
   return (cell) => {
     if (!imageName.test(cell)) return [];
@@ -66,7 +66,7 @@ function finderBeside(folder: string): Find {
   };
 }
 
-/** Finds images by names with the backslashes of Windows, too: `images\00.png`. */
+/** Wraps a finder so that it also accepts Windows paths: `images\00.png`. */
 const slashed =
   (find: Find): Find =>
   (cell) => {
@@ -82,7 +82,7 @@ function namesImages(path: string): boolean {
 
 const hasText = (cell: string | undefined) => (cell ?? '').trim() !== '';
 
-/** The lines of a table, from its names on. */
+/** Splits a table into cells, from its header on. Titles above it and notes below it are dropped. */
 async function linesOf(
   path: string,
   options: SamplesOptions,
@@ -94,11 +94,11 @@ async function linesOf(
     return (push(text) + end()).split('\n');
   };
   const by = options.delimiter ?? findDelimiter(plain().filter(hasText).slice(0, LOOKED_AT), {});
-  // If a quote is not closed, the table may be no list of images: its own reader then says so.
+  // Tolerate an unclosed quote: the file may not be an image list, and the table reader will report it.
   const lines = attempt(() => plain(by)) ?? plain();
   const all = lines.map((line, i) => ({ line: i + 1, cells: splitCells(line, by) }));
   const rows = all.filter(({ cells }) => cells.some(hasText));
-  // A title above, and a note below, is a line with a single text, in a table of several columns.
+  // In a table of several columns, a leading or trailing line with a single cell is a title or a note.
   const isWide = ({ cells }: Split) => cells.filter(hasText).length > 1;
   const isImage = (cell: string) => imageName.test(cell) || find(cell).length > 0;
   const isRow = (row: Split) => isWide(row) || row.cells.some(isImage);
@@ -110,7 +110,7 @@ async function linesOf(
 /** The cells of a line with its number, from 1. */
 type Split = { readonly line: number; readonly cells: readonly string[] };
 
-/** Number of the column with names of files; −1: the table has no such column. */
+/** Index of the column of file names, or −1. */
 function fileColumn(rows: readonly Split[], find: Find): number {
   const some = rows.slice(1, LOOKED_AT);
   const counts = (rows[0]?.cells ?? []).map(
@@ -121,8 +121,8 @@ function fileColumn(rows: readonly Split[], find: Find): number {
 }
 
 /**
- * Reads the label of a row; null: the table has none, undefined: the choice is ambiguous. `others`: the columns with
- * values beside the images. @throws ERR_CONFIG
+ * Returns a function that reads the label of a row; null if there is no label column, undefined if the choice is
+ * ambiguous. `others`: the non-empty columns besides the file names. @throws ERR_CONFIG
  */
 function labelsBy(
   names: readonly string[],
@@ -141,10 +141,10 @@ function labelsBy(
     refuse(`${rule}; they are ${others.map((i) => names[i] ?? i).join(', ')}`);
   }
   if (others.length < 2) return others.length === 0 ? null : cellAt(others[0]!);
-  // Classes may have a column each, with a 1 in their own: image,healthy,rust
+  // Classes may be one-hot encoded: image,healthy,rust
   const isOneOf = ({ cells }: Split) =>
     sumOf(others, (at) => (/^[01](\.0+)?$/.test(cells[at] ?? '') ? Number(cells[at]) : NaN)) === 1;
-  // A column with a single value, such as "checked", is nothing to learn. In a later table it may be the label.
+  // A constant column, such as "checked", cannot be the label in training. In test data it can.
   const varied = others.filter((at) => new Set(rows.map(cellAt(at)).filter(hasText)).size > 1);
   if (varied.length === 1 && like === undefined && !rows.every(isOneOf)) return cellAt(varied[0]!);
   if (names.length === 0 || !rows.every(isOneOf)) return undefined;
@@ -152,8 +152,8 @@ function labelsBy(
 }
 
 /**
- * The images that a table names. `paths`: the table, alone or with the folder of the images. Undefined for other
- * data; `doubt` is told if images are left out. @throws ERR_DATA
+ * Lists the images that a table names, or returns undefined for other data. `paths`: the table, and optionally the
+ * image folder. `doubt` is called with a warning if the images are ignored. @throws ERR_DATA
  */
 export async function listedImages(
   paths: readonly string[],
@@ -175,7 +175,7 @@ export async function listedImages(
     const rule = `${path}: no column has the names of images in ${folder}`;
     throw new SystemError('ERR_DATA', `${rule}; found ${rows[1]?.cells.join(', ') ?? 'no rows'}`);
   }
-  // A first row with 1.png has an image, not names of columns, even if the image is missing.
+  // A first row that contains 1.png is data, not a header, even if that image is missing.
   const { cells: top = [] } = rows[0] ?? {};
   const first = top[file] ?? '';
   const { header: hasNames = !imageName.test(first) && find(first).length === 0 } = options;
@@ -187,7 +187,7 @@ export async function listedImages(
   );
   const labelOf = labelsBy(names, others, listed, options);
   if (labelOf === undefined) {
-    // Without a folder of images, a table with several other columns is data itself.
+    // If no image folder is given, a table with several other columns is read as an ordinary table.
     if (folder === undefined && options.like?.image === undefined) {
       const left = `${path}: the images that "${names[file] ?? file}" names are left out`;
       const remedy = '--label with one of them predicts it from the images';

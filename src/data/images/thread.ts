@@ -1,4 +1,4 @@
-// Images on a loader thread: their sizes, and their pixels, scaled to one size.
+// Image tasks of a loader thread: measures images, and decodes and scales them to a common size.
 import { limits } from '../../base/limits.ts';
 import type { ImageShape } from '../dataset.ts';
 import { addProgress, isCancelled } from '../parse/stream.ts';
@@ -11,10 +11,10 @@ import { headOf, withBytes, type ByteSource, type Bytes } from '../bytes.ts';
 /** Most files have their size in their first kilobytes. */
 const HEAD_BYTES = 4096;
 
-/** Least visible difference from white, as a share of the difference between white and black. */
+/** Smallest difference from white that counts as visible, as a fraction of the full range. */
 const seenMin = 0.05;
 
-/** All bytes of a file, in memory that no other thread may change, as decoders need it. */
+/** Reads a whole file into unshared memory, which the decoders require. */
 const bytesOf = (source: ByteSource): Buffer => headOf(source, Infinity);
 
 function shapeOf({ read }: Bytes): ImageShape | undefined {
@@ -26,7 +26,7 @@ function shapeOf({ read }: Bytes): ImageShape | undefined {
 
 const shapeIn = (bytes: Buffer) => shapeOfImage((at, length) => bytes.subarray(at, at + length));
 
-/** Bits of the brightest channel; a transparent pixel is white. */
+/** Bits needed for the brightest channel value. A transparent pixel counts as white. */
 function bitsOf({ data }: Pixels): number {
   const white = data instanceof Uint16Array ? 0xffff : 0xff;
   let most = 1;
@@ -37,7 +37,7 @@ function bitsOf({ data }: Pixels): number {
   return 32 - Math.clz32(most);
 }
 
-/** Bits of the brightest pixel of a file; 0 if the file is damaged. */
+/** Bits needed for the brightest pixel of a file; 0 if the file is damaged or too large. */
 async function brightness(source: ByteSource, shape: ImageShape): Promise<number> {
   if (tooLarge(shape) !== undefined) return 0;
   const { decodeImage } = await import('./decode.ts');
@@ -57,7 +57,7 @@ export async function measureImages(task: MeasureTask) {
   return shapes;
 }
 
-/** The reason why an image is too large; undefined when it is not. */
+/** Returns a message if the image exceeds the size limits. */
 function tooLarge({ width, height }: ImageShape): string | undefined {
   const { imagePixelsMax, imageSideMax } = limits;
   if (width * height <= imagePixelsMax && Math.max(width, height) <= imageSideMax) return undefined;
@@ -65,7 +65,7 @@ function tooLarge({ width, height }: ImageShape): string | undefined {
   return `it has ${width} × ${height} pixels, at most ${most} are read`;
 }
 
-/** Puts drawings with a transparent ground on white. A white drawing would vanish there, and is put on black. */
+/** Transparent images normally go on white. A white drawing would vanish, so this blends it onto black. */
 function makeSeen({ data }: Pixels): void {
   const white = data instanceof Uint16Array ? 0xffff : 0xff;
   let isTransparent = false;
@@ -82,7 +82,7 @@ function makeSeen({ data }: Pixels): void {
   }
 }
 
-/** Scales pixels into a row of the data. Lines of the image go through scratch. */
+/** Scales an image into the data row at `to`. Its pixel rows are copied to the scratch memory in batches. */
 function scale(thread: LoaderThread, pixels: Pixels, image: ImageShape, to: number): void {
   const { kernels, bytes, scratch, text: line, end } = thread;
   const { width, height, data } = pixels;

@@ -1,16 +1,16 @@
-// TIFF files as pixels: grey, colours and palettes of up to 16 bits, in strips or tiles. Of several pictures the first.
+// Decodes TIFF files: grey, RGB or palette, up to 16 bits, in strips or tiles. Only the first image is read.
 import { inflateSync } from 'node:zlib';
 import { limits } from '../../base/limits.ts';
 import type { Pixels } from './decode.ts';
 import { unpackLzw } from './lzw.ts';
 import { tagsOf, type Tags } from './header.ts';
 
-/** Samples of a picture, and of a strip or tile. */
+/** Maximum number of samples in an image, strip or tile. */
 const cellsMax = 8 * limits.imagePixelsMax;
 
 const inverted = 0;
 const palette = 3;
-/** Alpha by which the colours are multiplied already. */
+/** Value of the ExtraSamples tag for premultiplied alpha. */
 const premultiplied = 1;
 
 /** Runs of PackBits: a count n ≥ 0 is followed by n + 1 bytes, a negative one by a byte that is repeated. */
@@ -44,7 +44,7 @@ const packings: Readonly<Record<number, Unpack>> = {
 type Layout = {
   readonly width: number;
   readonly height: number;
-  /** Bits of a sample, and samples of a pixel. */
+  /** Bits per sample, and samples per pixel. */
   readonly bits: number;
   readonly samples: number;
   /** Each sample has strips or tiles of its own. */
@@ -55,7 +55,7 @@ type Layout = {
   readonly isLittle: boolean;
 };
 
-/** Adds up a line that has the differences between neighbouring samples. */
+/** Undoes horizontal differencing (TIFF predictor 2) of one row, in place. */
 function addUp(line: Uint8Array | Uint16Array, samples: number): void {
   for (let i = samples; i < line.length; i++) line[i]! += line[i - samples]!;
 }
@@ -112,7 +112,7 @@ function readSamples(bytes: Buffer, tags: Tags, layout: Layout, unpack: Unpack) 
   return all;
 }
 
-/** A feature of the file that this reader lacks; undefined if it has all. */
+/** Returns a message if the file uses an unsupported feature. */
 function strangeness(tags: Tags, layout: Layout): string | undefined {
   const { width, height, across, down, bits, samples } = layout;
   const [colours = 0, packing = 1] = [tags(262)[0], tags(259)[0]];
@@ -142,7 +142,7 @@ function layoutOf(bytes: Buffer, tags: Tags): Layout {
   };
 }
 
-/** `deep`: two bytes for a channel if the file has them. A returned text is the reason for a failure. */
+/** Returns the pixels, or a string with the reason for a failure. `deep`: keep 16-bit channels. */
 export function decodeTiff(bytes: Buffer, deep: boolean): Pixels | string | undefined {
   const tags = tagsOf((at, length) => bytes.subarray(at, at + length));
   if (tags === undefined) return undefined;

@@ -1,5 +1,5 @@
-// Finds the files of a load on this host. A file that only rank 0 has, or that lies at an address, is replaced by a
-// sparse file on this host, into which the bytes that a task reads are fetched before the task runs.
+// Maps the files of a load to local paths. A file that is at a URL, or only on rank 0, is mirrored in a local sparse
+// file. Before a task runs, the bytes that it reads are fetched into that file.
 import { stat, type FileHandle } from 'node:fs/promises';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
@@ -10,18 +10,18 @@ import { placeAt, type RemoteFiles } from '../remote/address.ts';
 import type { LoaderTask } from '../tasks.ts';
 
 const LINE_FEED = 10;
-/** A chunk's last line ends somewhere behind it: its end is searched in pieces of this size. */
+/** The last line of a chunk may run past the chunk. Its end is searched for in steps of this size. */
 const TAIL_BYTES = 64 * 1024;
 
-/** First bytes of a file by which its format is recognised. */
+/** Number of leading bytes fetched to detect the format. */
 const HEAD_BYTES = limits.lineBytesMax + TAIL_BYTES;
 
 type Borrowed = RemoteFile & {
-  /** Place of the file on rank 0. */
+  /** Path of the file on rank 0. */
   readonly remote?: string;
 };
 
-/** Bytes of a file, `'none'` when there is no such file, `'unknown'` when reading will report the reason. */
+/** File size in bytes; `'none'` if the file is missing; `'unknown'` for other problems, which reading will report. */
 export async function sizeOf(path: string): Promise<number | 'none' | 'unknown'> {
   try {
     const found = await stat(path);
@@ -32,14 +32,14 @@ export async function sizeOf(path: string): Promise<number | 'none' | 'unknown'>
   }
 }
 
-/** Files that a task reads, by their places. */
+/** Local paths of the files that a task reads. */
 function placesIn(task: LoaderTask): readonly string[] {
   if ('source' in task) return [task.source.path];
   if ('sources' in task) return task.sources.filter((source) => typeof source === 'string');
   return 'place' in task && task.place !== undefined ? [task.place] : [];
 }
 
-/** The bytes [first, last) that a task reads; `lines`: and the rest of the line that `last` cuts. */
+/** The byte range [first, last) that a task reads. `lines`: it also reads on to the end of the last line. */
 function rangeOf(task: LoaderTask, bytes: number) {
   const whole = { first: 0, last: bytes, lines: false };
   if (task.kind === 'probe') return { ...whole, last: Math.min(HEAD_BYTES, bytes) };
@@ -58,11 +58,11 @@ async function readAt({ file }: RemoteFile, first: number, last: number): Promis
   return buffer.subarray(0, bytesRead);
 }
 
-/** Brings what a task reads into a sparse file. */
+/** Fetches the bytes that a task reads into the sparse file. */
 async function fetchFor(task: LoaderTask, from: RemoteFile): Promise<void> {
   const { first, last, lines } = rangeOf(task, from.bytes);
   await from.bring(first, last);
-  // Totals and notes may stand below a table.
+  // A probe also reads the tail, where a table may have totals and notes.
   if (task.kind === 'probe' && last < from.bytes) {
     await from.bring(Math.max(last, from.bytes - TAIL_BYTES), from.bytes);
   }
@@ -79,7 +79,7 @@ async function fetchFor(task: LoaderTask, from: RemoteFile): Promise<void> {
 type Places = { readonly remote?: RemoteFiles | undefined; readonly folder?: string | undefined };
 export type Files = ReturnType<typeof openFiles>;
 
-/** `folder`: for files of this host; the system's folder for temporary files when absent. */
+/** `folder`: where temporary files go; by default the system's temporary folder. */
 export function openFiles(world: World, { remote, folder }: Places) {
   const places = new Map<string, string>();
   const sparse = new Map<string, Borrowed>();
@@ -88,7 +88,7 @@ export function openFiles(world: World, { remote, folder }: Places) {
   const homeOf = (path: string) => placeAt(remote, path);
   const placeOf = (path: string) => places.get(path) ?? homeOf(path);
 
-  /** Copies a range of a file of rank 0, in pieces. */
+  /** Returns a function that copies a byte range from rank 0's file into `file`. Each range is copied once. */
   function lender(path: string, at: string, file: FileHandle): RemoteFile['bring'] {
     const copy = async (first: number, last: number) => {
       for (let from = first; from < last; from += limits.chunkBytes) {
@@ -111,15 +111,15 @@ export function openFiles(world: World, { remote, folder }: Places) {
   }
 
   return {
-    /** Place on this host of the file that messages call `path`. */
+    /** Local path of the file that messages call `path`. */
     placeOf,
-    /** Place of the file before `alias` or `borrow` gave it another one. */
+    /** Original local path of the file, ignoring `alias` and `borrow`. */
     homeOf,
-    /** Reads the file at a path of this host from now on. */
+    /** Redirects later reads of `path` to the local file `own`. */
     alias: (path: string, own: string) => void places.set(path, own),
-    /** Files of this host's own, as long as the load lasts. */
+    /** Temporary files of this host, kept until the load ends. */
     scratch,
-    /** Fetches the file from rank 0 from now on, which has it at `from`. */
+    /** Redirects later reads of `path` to the file `from` on rank 0. */
     async borrow(path: string, bytes: number, from: string) {
       if (sparse.get(placeOf(path))?.remote === from) return;
       const { place, file } = await scratch.create();
@@ -127,14 +127,14 @@ export function openFiles(world: World, { remote, folder }: Places) {
       sparse.set(place, { place, file, bytes, remote: from, bring: lender(path, from, file) });
       places.set(path, place);
     },
-    /** Returns when the bytes that a task reads are here. */
+    /** Resolves once the bytes that a task reads have been fetched. */
     async bring(task: LoaderTask) {
       for (const place of sparse.size === 0 ? [] : placesIn(task)) {
         const from = sparse.get(place);
         if (from !== undefined) await fetchFor(task, from);
       }
     },
-    /** The place of a file, once its bytes are here: all, or the first ones. */
+    /** Fetches a file, or its first `bytesMax` bytes, and returns its local path. */
     async fetched(path: string, bytesMax = Infinity) {
       const place = placeOf(path);
       const from = sparse.get(place);

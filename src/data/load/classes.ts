@@ -1,5 +1,5 @@
-// Label texts of all blocks into classes. Each block numbers its own labels in order of appearance;
-// the classes are in a fixed order, so the numbers of every block become numbers of classes.
+// Turns label texts into class numbers. Each block numbers its labels in order of appearance. Classes have a fixed
+// order, so each block's numbers are remapped.
 import { SystemError } from '../../base/errors.ts';
 import { isNumber } from '../probe/cells.ts';
 import { labelTexts, type Step } from '../tasks.ts';
@@ -9,7 +9,7 @@ import { someOf, placeIntegers, groupsOf } from '../lists.ts';
 import type { Session } from './session.ts';
 import { truthPairs } from '../../base/truths.ts';
 
-/** Finds the classes of labels, unless the training data has set them. `numberOf`: the class of a label; −1 for none. */
+/** Derives the classes from the labels, or uses the `known` ones. `numberOf` maps a label to its class, or −1. */
 export function classesIn(
   texts: ReadonlySet<string>,
   known: readonly string[] | undefined,
@@ -33,14 +33,14 @@ export function classesIn(
   return { classes: known ?? classes, numberOf, unknown, warnings };
 }
 
-/** The classes of samples, and warnings of labels that are new, or differ by their spelling alone. */
+/** Finds the classes of samples. Warns of unknown labels, and of labels that differ only in spelling. */
 export function classesOfSamples(texts: ReadonlySet<string>, { like, table }: SamplesOptions) {
   const found = classesIn(texts, like?.classes, table?.joinCase);
   const alike = like === undefined ? alikeText(found.classes) : undefined;
   return alike === undefined ? found : { ...found, warnings: [alike] };
 }
 
-/** Replaces the numbers that this host's blocks have for their labels by the numbers of classes. */
+/** Rewrites the targets of this host's blocks from block-local label numbers to class numbers. */
 export async function renumber(
   session: Session,
   pieces: readonly PlacedPiece[],
@@ -62,7 +62,7 @@ export async function renumber(
   arena.release(mark);
 }
 
-/** The classes of blocks of samples, whose targets become their numbers. @throws ERR_DATA for too many */
+/** Finds the classes, and rewrites the blocks' targets to class numbers. @throws ERR_DATA for too many classes */
 export async function classesOf(
   session: Session,
   pieces: readonly PlacedPiece[],
@@ -77,15 +77,15 @@ export async function classesOf(
 /** Words that are often shortened to their first letter. */
 const shortened = new Set([...truthPairs.flat(), 'male', 'female']);
 
-/** The common form of texts that differ only in their writing: full width, blanks, capitals, a full stop behind them. */
+/** Normalizes a label for comparison: full-width characters, whitespace, case and trailing full stops. */
 export function foldedLabel(text: string): string {
   const plain = text.normalize('NFKC').trim().replace(/\s+/g, ' ').toLowerCase();
   return plain.replace(/(?<=[^.]) ?\.+$/, '');
 }
 
 /**
- * The whole word for a folded label of one letter, if a single other label begins with this letter; else the label
- * itself.
+ * Expands a one-letter label to a word of `shortened` ("y" to "yes"), if that is the only other label with this
+ * initial. Otherwise returns the label unchanged.
  */
 function wholeWord(folded: string, others: Iterable<string>): string {
   if (folded.length !== 1) return folded;
@@ -94,14 +94,17 @@ function wholeWord(folded: string, others: Iterable<string>): string {
   return words.length === 1 && shortened.has(word) ? word : folded;
 }
 
-/** Groups of labels that are probably one class, as "yes", "Yes", "YES " and "Y" are, each in the order of its texts. Most groups have a single label. */
+/**
+ * Groups labels that are probably one class, such as "yes", "Yes", "YES " and "Y". Each group is sorted; most have a
+ * single label.
+ */
 function groupAlike(labels: readonly string[]): readonly (readonly string[])[] {
   const words = new Set(labels.map(foldedLabel));
   const groups = groupsOf(new Set(labels), (text) => wholeWord(foldedLabel(text), words));
   return [...groups.values()].map((group) => group.sort());
 }
 
-/** Describes labels that differ only in spelling, and what joins them; undefined without such labels. */
+/** A warning about labels that differ only in spelling, with the option that merges them; undefined if none do. */
 export function alikeText(
   labels: readonly string[],
   remedy = '--join-case makes',
@@ -119,7 +122,7 @@ export function alikeText(
   return `${rule}; ${remedy} them ${groups.length}`;
 }
 
-/** True if all labels are numbers. 01 is a code, and where 1.1 and 1.10 both occur, they are versions. */
+/** True if all labels are numbers. A code such as 01 is not a number, nor are versions: 1.1 together with 1.10. */
 function areNumbers(labels: readonly string[]): boolean {
   const values = new Map<number, string>();
   return labels.every((text) => {
@@ -142,13 +145,13 @@ function sorted(texts: ReadonlySet<string>, numeric: boolean): string[] {
   return keys.sort();
 }
 
-/** Classes of a column's texts, in their order. */
+/** The sorted class names for the distinct texts of a column. */
 export const classNames = (texts: ReadonlySet<string>): readonly string[] =>
   sorted(texts, areNumbers([...texts]));
 
 /**
- * Number of the class that a label probably means: it may have a full stop behind it, other capitals, or be Y for yes
- * or yes for Y. −1: no class fits, or more than one.
+ * Index of the class that a label probably means, ignoring case, a trailing full stop, and "Y" versus "yes". Returns −1
+ * unless exactly one class matches.
  */
 function similar(text: string, classes: readonly string[]): number {
   const own = foldedLabel(text);
@@ -161,7 +164,7 @@ function similar(text: string, classes: readonly string[]): number {
   return like.length === 1 ? (like[0] ?? -1) : -1;
 }
 
-/** Number of each label of a training set. Alike labels share a class, named by the last one, in small letters. */
+/** Numbers the training labels. With `joinCase`, variants share a class, named by the last (lower-case) one. */
 function numberClasses(labels: readonly string[], joinCase: boolean) {
   const groups = joinCase ? groupAlike(labels) : labels.map((text) => [text]);
   const named = groups.map((group) => ({ text: group.at(-1) ?? '', group }));
@@ -173,8 +176,8 @@ function numberClasses(labels: readonly string[], joinCase: boolean) {
 }
 
 /**
- * The group in which each row is ranked, by the names of the groups: numbers in the order of appearance. @throws
- * ERR_DATA with the text `lacks` if a row has no group
+ * Returns each row's ranking group, numbered in order of appearance.
+ * @throws ERR_DATA with the text `lacks` if a row has no group
  */
 export async function numberGroups(
   { pieces, rows }: Pick<Parsed, 'pieces' | 'rows'>,

@@ -1,6 +1,6 @@
-// Entries `row column value` in any order into rows, by counting sort: count the entries of each
-// row, then put each in its place. Two passes over the file keep memory at the size of the result.
-// Entries that go into a file are in the order of rows already.
+// Builds sparse rows from unordered `row column value` entries by counting sort: one pass counts the entries of each
+// row, a second scatters them. Reading the file twice keeps memory at the size of the result. Entries that are spilled
+// to a file are already in row order.
 import type { SampleBlock } from '../dataset.ts';
 import type { MtxShape, Probe } from '../probe/shapes.ts';
 import type { ParseResult, Sink } from '../tasks.ts';
@@ -11,10 +11,10 @@ import { errorAt } from '../parse/codes.ts';
 import { sumOf } from '../lists.ts';
 import { allocateCleared } from '../../memory/arena.ts';
 
-/** Rows of a block have about as many entries as a chunk of text. */
+/** Maximum number of rows in a block. Blocks are also cut at about as many entries as a chunk of text has. */
 const BLOCK_ROWS = 1 << 17;
 
-/** The plan of a coordinate file whose entries become triples; its values are counts or any numbers. */
+/** The plan for parsing a Matrix Market coordinate file into triples. `counts`: the values must be counts. */
 export function mtxTriples(
   probe: Probe,
   counts = false,
@@ -43,7 +43,7 @@ export function mtxTriples(
   };
 }
 
-/** The number of entries of a file before each of its chunks, by the results of an earlier pass. */
+/** Returns a function that gives the number of entries before a chunk, from the results of an earlier pass. */
 export function entriesBefore(
   { pool }: Session,
   { dataAt }: Probe,
@@ -55,7 +55,7 @@ export function entriesBefore(
   return (chunk) => before[chunk - first] ?? 0;
 }
 
-/** Rows 1 … `rows` of the plan's file; columns beyond `columns` are left out and counted. */
+/** Loads rows 1 … `rows` of the plan's file. Entries beyond `columns` are dropped and counted. */
 export async function placeCoordinates(
   session: Session,
   plan: FilePlan,

@@ -1,5 +1,5 @@
-// Files into parse tasks, and their answers back into file order. The first line that breaks a rule ends the load:
-// silently skipped data would make a wrong model.
+// Splits files into parse tasks, and collects the results in file order. The first invalid line ends the load: silently
+// skipping data would give a wrong model.
 import { assert } from '../../base/assert.ts';
 import { fromFault, SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
@@ -37,20 +37,20 @@ export type FilePlan = {
   readonly wording?: Pick<Wording, 'words' | 'dates'>;
   /** Destination of the values of the task that begins with `chunk`; blocks when absent. */
   readonly sink?: (chunk: number) => Sink;
-  /** Blocks only report their sizes, and keep nothing. */
+  /** Only measure the blocks; their data is discarded. */
   readonly measured?: true;
   /** Number of chunks that a task reads, one after the other; 1 when absent. */
   readonly together?: number;
 };
 
-/** A block with the place its lines are counted from. */
+/** A parsed block with its position: the file, and the line that its line numbers are relative to. */
 export type PlacedPiece = Piece & {
   readonly path: string;
   readonly firstLine: number;
-  /** Number of its task, and its own number among that task's pieces. */
+  /** Index of its task, and its index among that task's pieces. */
   readonly task: number;
   readonly nth: number;
-  /** The block lies on this host: only then its places are valid here. */
+  /** The block is stored on this host. Otherwise its addresses are not valid here. */
   readonly here: boolean;
 };
 
@@ -60,19 +60,19 @@ export type Parsed = {
   readonly broken: number;
   readonly rows: number;
   readonly bytesOnly: boolean;
-  /** Bits that the kernel defines. */
+  /** Flags set by the parse kernel, ORed over all tasks. */
   readonly notes: number;
   readonly tasks: readonly ParseTask[];
   /** Answers of the tasks, by file. */
   readonly results: readonly (readonly ParseResult[])[];
 };
 
-/** Labels that are handled before the event loop runs: about 2 ms. */
+/** Labels to process before yielding to the event loop: about 2 ms of work. */
 const LABELS_A_TURN = 10_000;
 
 /**
- * The probes of all files. On several hosts rank 0 examines them; a host without the file borrows it, and so do all
- * when rank 0 had to rewrite its text. Compressed files are unpacked by each host that has them.
+ * Probes all files, on rank 0. Other hosts fetch a file from rank 0 if they lack it, or if rank 0 had to rewrite it. A
+ * compressed file is unpacked by each host that has it.
  */
 async function lookAtAll(
   session: Session,
@@ -167,14 +167,14 @@ export function violationError(plan: FilePlan, lines: number, violation: Violati
   return errorAt(probe.path, line, violation.column, rule, found + assumed(probe));
 }
 
-/** True if a task begins with a row before the last row of the previous task: only here both rows are known. */
+/** True if a task's first row is below the previous task's last row. Neither task can see this by itself. */
 function isBehind({ pieces }: ParseResult, { rules }: FilePlan, last: number): boolean {
   return 'ordered' in rules && (pieces[0]?.lowest ?? last) < last;
 }
 
 /**
- * Refuses more entries than the size line promises, and rows below the rows of the previous chunk. Both are only
- * found at the end, so the task that has them runs again, for their place.
+ * Rejects a number of entries that differs from the size line, and rows that are out of order across chunks. These
+ * errors only show when the results are combined, so the offending task is rerun to get the line number.
  */
 async function checkPromise(
   session: Session,
@@ -209,9 +209,9 @@ async function checkPromise(
 }
 
 /**
- * Parses the files, one after the other but on all threads. `shared`: each host parses its share, and gets the pieces
- * of all hosts, without the places of pieces that lie elsewhere. `whole`: each host parses everything. @throws ERR_DATA
- * for the first violation in file order, independent of timing
+ * Parses the files in order, on all threads. With `whole`, each host parses everything. With `shared`, each host parses
+ * its share and receives the pieces of all hosts, but without the addresses of remote pieces.
+ * @throws ERR_DATA for the first violation in file order, independent of timing
  */
 export async function parseFiles(
   session: Session,
@@ -269,7 +269,7 @@ export function requireRows(rows: number, path: string): void {
   if (rows === 0) throw errorAt(path, 1, 1, 'the file has no rows', 'the end of the file');
 }
 
-/** Lets the event loop run after every few thousand labels: a block can have thousands. */
+/** Returns a function that yields to the event loop every `LABELS_A_TURN` labels: one block can have thousands. */
 export function breather(): (labels: number) => Promise<void> {
   let seen = 0;
   return async (labels) => {
@@ -280,7 +280,7 @@ export function breather(): (labels: number) => Promise<void> {
   };
 }
 
-/** The label texts of all blocks. @throws ERR_DATA at the first one too many. */
+/** The distinct labels of all blocks. @throws ERR_DATA at the first label beyond `limits.classesMax` */
 export async function distinctLabels(
   pieces: readonly Pick<PlacedPiece, 'labels' | 'path' | 'firstLine'>[],
 ): Promise<Set<string>> {
@@ -300,7 +300,7 @@ export async function distinctLabels(
   return texts;
 }
 
-/** The distinct labels that are not in a text, like names of folders. @throws ERR_DATA at the first one too many. */
+/** Like `distinctLabels`, for labels that are not parsed from text, such as folder names. @throws ERR_DATA */
 export function fewLabels(
   names: readonly (string | undefined)[],
   path: string,

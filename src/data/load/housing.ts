@@ -1,4 +1,4 @@
-// Decides before parsing where the rows of a load are stored. A few chunks give an estimate of the number of rows.
+// Decides before parsing whether rows stay in memory or spill to a file. Their number is estimated from a few chunks.
 import type { Ratings, Samples } from '../dataset.ts';
 import { labelTexts, type ParseResult, type Piece } from '../tasks.ts';
 import type { Probe } from '../probe/shapes.ts';
@@ -7,23 +7,23 @@ import type { SpillFile } from '../spill/places.ts';
 import type { Session } from './session.ts';
 import { sumOf, upTo } from '../lists.ts';
 
-/** Samples or ratings before they are parsed, by their sizes. */
+/** A data set without its blocks: the sizes estimated before parsing. */
 export type SampleSketch = Omit<Samples, 'blocks'>;
 export type RatingSketch = Omit<Ratings, 'blocks'>;
 export type Sketch = SampleSketch | RatingSketch;
 
-/** The directory of a file for the rows, and the share of them that stays in memory. */
+/** The directory of the spill file, and the share of the rows that stays in memory (`kept`). */
 export type FilePlace = Pick<SpillFile, 'room' | 'arrayBytes'> & {
   readonly directory: string;
   readonly kept: number;
 };
 
 export type Housing = {
-  /** The option that asks for a file, as messages call it. */
+  /** Name of the option that requests a spill file, for messages. */
   readonly option?: string;
   /** Files with less text are always read into memory. */
   readonly leastBytes: number;
-  /** Undefined: the rows stay in memory. @throws ERR_LIMIT */
+  /** Chooses where to spill; undefined if the rows stay in memory. @throws ERR_LIMIT */
   choose(sketch: Sketch): Promise<FilePlace | undefined>;
 };
 
@@ -36,7 +36,7 @@ export type Sampled = {
   readonly classes: readonly string[];
 };
 
-/** Number of chunks that are examined: some milliseconds each. */
+/** Number of chunks sampled; each takes a few milliseconds. */
 const sampledChunks = 16;
 
 function add(results: readonly ParseResult[], times: number): Sampled {
@@ -50,7 +50,7 @@ function add(results: readonly ParseResult[], times: number): Sampled {
   };
 }
 
-/** True if files are so large that their rows may be kept in a file. */
+/** True if the files are large enough for spilling to be considered. */
 export function isDecided(
   probes: readonly Pick<Probe, 'bytes'>[],
   housing: Housing | undefined,
@@ -58,10 +58,7 @@ export function isDecided(
   return housing !== undefined && sumOf(probes, ({ bytes }) => bytes) >= housing.leastBytes;
 }
 
-/**
- * The session in which the files are parsed: with a file for the rows, if `housing` wants one on any host. Each host
- * then has a file of its own.
- */
+/** Returns the session to parse with. If `housing` chooses to spill on any host, every host gets its own spill file. */
 export async function houseRows(
   session: Session,
   plans: readonly FilePlan[],

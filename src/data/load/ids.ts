@@ -1,5 +1,5 @@
-// Numbers for the users or items of ratings that were read with ids of any kind. Loader threads enter
-// ids into a table as they come (parse/ids.ts), so its order depends on time; the numbers do not:
+// Maps arbitrary user or item ids of ratings to dense numbers. Loader threads insert ids into a table in order of
+// arrival (parse/ids.ts), which depends on timing. The final numbers are deterministic:
 //
 //   small integers   the id less the smallest one, as if the file had been read for integers
 //   anything else    in the order in which ids first stand in the files
@@ -13,17 +13,17 @@ import { spanMax } from '../probe/ratings.ts';
 import { withSession, type Host, type Session } from './session.ts';
 import { filledWith } from '../lists.ts';
 
-/** One side of a block: n numbers at `at`. */
+/** The user or item column of a block: `n` numbers at address `at`. */
 export type IdColumn = { readonly n: number; readonly at: number };
 
-/** Number of ids; the first one if they are integers, else their texts. */
+/** The numbering: `size` ids, either integers from `base` on, or `texts`. */
 export type Numbered = {
   readonly size: number;
   readonly base: number;
   readonly texts?: IdTexts | undefined;
 };
 
-/** An empty table, or one with the texts of the training data's ids that accepts no others. */
+/** Creates an id table: empty, or filled with the training data's ids and closed to new ones. */
 export async function openTable(session: Session, known?: Omit<Numbered, 'base'>): Promise<number> {
   const { table = 0, at = 0, bytes = 0 } = known?.texts ?? {};
   if (table !== 0) return table;
@@ -38,14 +38,14 @@ const cellsOf = ({ arena }: Session, table: number) =>
 export const entriesOf = (session: Session, table: number): number =>
   cellsOf(session, table)[idsCell.entries] ?? 0;
 
-/** Room for the number of every entry; the kernels find it in the table's head. */
+/** Allocates the map from entries to numbers, and stores its address in the table header for the kernels. */
 function placeNumbers(session: Session, table: number): number {
   const numbers = filledWith(session.arena, entriesOf(session, table), -1);
   cellsOf(session, table)[idsCell.numbers] = numbers;
   return numbers;
 }
 
-/** Replaces entries by their integers minus `base`; −1 for unknown ones. */
+/** Replaces each table entry in `columns` by its integer id minus `base`, or by −1 if the id is unknown. */
 export async function useIntegers(
   session: Session,
   table: number,
@@ -85,14 +85,14 @@ export async function numberIds(
     return { size: span, base };
   }
   placeNumbers(session, table);
-  // One task: entries are numbered as they come in the columns, one after the other.
+  // A single task, because entries must be numbered in order of appearance.
   const steps = columns.map(({ n, at }) => ({ op: 'ids_number', n, table, x: at }) as const);
   await session.ask({ kind: 'steps', control: session.control, steps, spill: session.spill });
   const size = head[idsCell.given] ?? 0;
   return { size, base: 0, texts: await textsOf(session, table) };
 }
 
-/** Puts ids into the arena, a line each. @throws ERR_CONFIG for one that cannot be an id. */
+/** Copies ids into the arena, one per line. @throws ERR_CONFIG for an empty id, or one with a line break */
 export function placeIds(arena: Arena, ids: readonly string[]): IdTexts {
   for (const id of ids) {
     if (id !== '' && !/[\r\n]/.test(id)) continue;

@@ -14,7 +14,7 @@ import { errorAt } from '../parse/codes.ts';
 import { classesOfSamples } from './classes.ts';
 import { filledWith } from '../lists.ts';
 
-/** A binary file counts as one line; the column is the byte, from 1. */
+/** Positions in a binary file are reported as line 1, with the 1-based byte offset as the column. */
 const sizeError = ({ path }: Probe, column: number, rule: string, found: string) =>
   errorAt(path, 1, column, rule, found);
 
@@ -29,7 +29,7 @@ function promised(probe: Probe): string {
   return `the header promises ${dimensionsOf(probe).join(' × ')} ${unit}`;
 }
 
-/** Rows of an idx file have a height, a width, and colours where there are three dimensions. */
+/** The image shape of a row with two or three dimensions: height, width and optionally channels. */
 function imageOf([height, width, channels = 1, ...more]: readonly number[]) {
   const isImage = height !== undefined && width !== undefined && more.length === 0;
   return isImage ? { image: { width, height, channels } } : {};
@@ -75,7 +75,7 @@ function checkShapes(probes: readonly Probe[], { like, labels: wanted }: Samples
   return { images, labels, rows, columns, rowBytes, ...imageOf(inner) };
 }
 
-/** The rows of this host. Their labels lie among the labels of all rows, at `target`. */
+/** Reads this host's rows. `target`: address of the labels of all rows. */
 async function readImages(session: Session, probe: Probe, rowBytes: number, target: number) {
   const source = sourceOf(session, probe);
   const most = Math.max(1, Math.floor(source.chunkBytes / rowBytes));
@@ -92,7 +92,7 @@ async function readImages(session: Session, probe: Probe, rowBytes: number, targ
   return { first, stride: stride / sizeOf(probe), blocks };
 }
 
-/** Classes are the labels in the file, or those of the training data; numbers are read as they are. */
+/** Reads labels as numbers or as classes. The classes come from the training data if given, else from the file. */
 async function readLabels(session: Session, probe: Probe, rows: number, options: SamplesOptions) {
   const { arena, files } = session;
   const bytes = (await readFile(await files.fetched(probe.path))).subarray(probe.dataAt);

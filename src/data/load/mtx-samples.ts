@@ -1,8 +1,7 @@
 // Samples from Matrix Market files: X.mtx and then y.mtx, both in coordinate or array layout.
 //
-// Values may be anywhere in the file, so X takes two passes over it: count the entries of each row
-// (or check the values), then put each in its place. On several hosts each reads all of it and
-// keeps its rows.
+// Entries may come in any order, so X is read twice: first to count the entries of each row (or to check the values),
+// then to store them. In a run on several hosts, each host reads the whole file and keeps its own rows.
 import { SystemError } from '../../base/errors.ts';
 import { plainSamples, denseRows, type SampleBlock } from '../dataset.ts';
 import { quoted, errorAt } from '../parse/codes.ts';
@@ -20,7 +19,7 @@ import { allocateCleared } from '../../memory/arena.ts';
 import { filledWith } from '../lists.ts';
 import { labelledAt } from '../targets.ts';
 
-/** No class and, as an f32, no number: marks a row that has no label yet. */
+/** Marks a row that has no label yet. It is not a valid class index, and reads as NaN in f32. */
 const NO_LABEL = -2;
 
 const shapeOf = (probe: Probe) => probe.shape as MtxShape;
@@ -44,13 +43,13 @@ type Matrix = Pick<LoadedSamples, 'storage' | 'stride' | 'nonzeros'> & {
   readonly dropped: number;
 };
 
-/** Columns of the entries of a row. */
+/** Column indices of a row's entries. */
 function rowOf({ arena: { i32 } }: Session, { rowStart, index }: SampleBlock, row: number) {
   const [first = 0, last = 0] = i32.subarray(rowStart / 4 + row, rowStart / 4 + row + 2);
   return i32.subarray(index / 4 + first, index / 4 + last);
 }
 
-/** Coordinate layout into CSR blocks by counting sort. */
+/** Reads the coordinate layout into CSR blocks, by counting sort. */
 async function readCoordinates(session: Session, probe: Probe, keep: number): Promise<Matrix> {
   const { rows } = shapeOf(probe);
   const placed = await placeCoordinates(session, mtxTriples(probe), { rows, columns: keep });
@@ -64,7 +63,7 @@ async function readCoordinates(session: Session, probe: Probe, keep: number): Pr
       const columns = rowOf(session, block, row);
       const column = columns.findIndex((value, at) => value === columns[at - 1]);
       const place = [before + row + 1, columns[column]! + 1];
-      // The file of a symmetric matrix has the lower half alone: no row number is less than the column number.
+      // A symmetric matrix stores only its lower triangle, so report the entry with row ≥ column.
       if (shapeOf(probe).mirror !== undefined) place.sort((a, b) => b - a);
       const rule = `the entry of row ${place[0]} and column ${place[1]}`;
       const next = 'add the two up or remove one';
@@ -75,7 +74,7 @@ async function readCoordinates(session: Session, probe: Probe, keep: number): Pr
   return { storage: 'csr', stride: 0, ...placed };
 }
 
-/** Array layout, column by column, into dense rows. */
+/** Reads the column-major array layout into dense rows. */
 async function readArray(
   session: Session,
   probe: Probe,
@@ -104,7 +103,7 @@ async function readArray(
   return { storage, stride, nonzeros: 0, blocks, dropped: (columns - keep) * rows };
 }
 
-/** Labels of a matrix of one column into one run of rows × 4 bytes. */
+/** Reads a one-column matrix of labels into one array of 4 bytes per row. */
 async function readLabels(session: Session, probe: Probe, rows: number, options: SamplesOptions) {
   const numeric = options.labels === 'number';
   const targets = numeric ? 'numbers' : 'number-texts';
@@ -119,7 +118,7 @@ async function readLabels(session: Session, probe: Probe, rows: number, options:
     plan = { ...triples, rules: { ...triples.rules, labels: !numeric } };
   }
   const parsed = await parseFiles(session, [plan]);
-  // Entries have their row as the target, and their label as the value.
+  // A parsed entry has its row in `target` and its label in `value`; move them to `index` and `target`.
   const pieces = parsed.pieces.map((piece) =>
     piece.storage === 'triples' ? { ...piece, target: piece.value, index: piece.target } : piece,
   );

@@ -4,7 +4,7 @@ import type { FileForm } from '../probe/shapes.ts';
 import type { Housing } from './housing.ts';
 import type { Watch } from './session.ts';
 
-/** Facts of the training set that a test set is read with. */
+/** Properties of the training set that are needed to read a test set the same way. */
 export type RatingsFacts = Pick<
   Ratings,
   'users' | 'items' | 'userBase' | 'itemBase' | 'userIds' | 'itemIds' | 'columns'
@@ -12,20 +12,20 @@ export type RatingsFacts = Pick<
 
 export type RatingsOptions = Watch &
   FileForm & {
-    /** Names or numbers of columns; found by name, or by place, when absent. */
+    /** Names or indices of the columns. By default they are detected by name or position. */
     readonly columns?: RatingNames | undefined;
     /** Use of the values: required (default), optional (1 if absent), or ignored (all 1). */
     readonly values?: 'needed' | 'optional' | 'ignored' | undefined;
-    /** Each line gets a prediction: a line without a user or an item is an error, and is not left out. */
+    /** Every line needs a prediction, so a line without a user or an item is an error instead of being skipped. */
     readonly everyLine?: boolean | undefined;
     /**
-     * Combines the ratings of a pair of user and item: their sum, or the latest (their mean, if the files have no
-     * times). All stay when absent.
+     * How to combine repeated ratings of a user-item pair: their sum, or the latest (the mean if there are no
+     * timestamps). By default all are kept.
      */
     readonly repeated?: 'sum' | 'latest' | undefined;
-    /** Cells that stand for "not rated"; detected in a table with a column for each item when absent. */
+    /** Cell values that mean "not rated". By default they are detected, in tables with one column per item. */
     readonly unknown?: readonly string[] | undefined;
-    /** The training set: its users and items; ids that it does not have get index −1. */
+    /** The users and items of the training set. Other ids get index −1. */
     readonly like?: RatingsFacts | undefined;
     /** Decides where the ratings are stored; in memory when absent. */
     readonly housing?: Housing | undefined;

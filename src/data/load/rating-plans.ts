@@ -1,4 +1,4 @@
-// Rules for the lines of a file of ratings, for its parse tasks, and the lines that they leave out.
+// Builds the parse rules for rating files, and reports the lines that parsing skipped.
 import { assert } from '../../base/assert.ts';
 import { quoted, errorAt, code } from '../parse/codes.ts';
 import type { Probe, RatingsShape } from '../probe/shapes.ts';
@@ -17,7 +17,7 @@ export function shapeOf(probe: Probe): RatingsShape {
   return probe.shape;
 }
 
-/** True if the ids are integers, as far as the beginnings of the files and the training data show. */
+/** True if the ids are integers, judging by the first lines of the files and by the training data. */
 export const haveIntegers = (probes: readonly Probe[], { like }: RatingsOptions): boolean =>
   (like?.userIds ?? like?.itemIds) === undefined &&
   probes.every((probe) => probe.shape?.kind === 'mtx' || shapeOf(probe).plain);
@@ -26,7 +26,7 @@ export const haveIntegers = (probes: readonly Probe[], { like }: RatingsOptions)
 export const isOfPairs = ({ shape }: Probe) =>
   shape?.kind === 'ratings' && shape.columns.rating < 0;
 
-/** The field of the ratings, −1 where all are 1. @throws ERR_DATA when there must be one. */
+/** Index of the rating field, or −1 if all ratings count as 1. @throws ERR_DATA if a required field is missing */
 function ratingField(probe: Probe, { values = 'needed', like }: RatingsOptions): number {
   const { rating } = shapeOf(probe).columns;
   if (values === 'ignored') return -1;
@@ -47,7 +47,7 @@ const separators: Readonly<Record<string, 'blanks' | '::' | undefined>> = {
   ':': '::',
 };
 
-/** Fields in the usual order, and ids that are integers. */
+/** The plan for a file with integer ids and the usual field order. */
 export function integerPlan(probe: Probe, options: RatingsOptions): FilePlan {
   if (probe.format === 'mtx') return mtxTriples(probe);
   const separator = separators[String.fromCharCode(shapeOf(probe).delimiter)];
@@ -68,8 +68,8 @@ export function integerPlan(probe: Probe, options: RatingsOptions): FilePlan {
 }
 
 /**
- * Fields in any order, and ids of any kind, which `tables` number: one for users, one for items. `timed`: keeps
- * the times of ratings.
+ * The plans for files with arbitrary ids and any field order. Also returns the two id `tables`, for users and for
+ * items. `timed`: keep the timestamps.
  */
 export async function namedPlans(
   session: Session,
@@ -111,7 +111,7 @@ export const sideIn = (like: RatingsFacts, side: Side): Numbered => {
   return { size: like[`${side}s`], base: like[`${side}Base`], texts: like[`${side}Ids`] };
 };
 
-/** Entries of a Matrix Market file as a file of ratings: for models that know ids by text. */
+/** Describes a Matrix Market file as a rating file, for models whose ids are texts. */
 function asNamed(probe: Probe): Probe {
   if (probe.shape?.kind !== 'mtx') return probe;
   const columns = { user: 0, item: 1, rating: probe.shape.pattern ? -1 : 2 };
@@ -119,13 +119,13 @@ function asNamed(probe: Probe): Probe {
   return { ...probe, shape: { kind: 'ratings', ...form, names: [], notes: [], marks: [] } };
 }
 
-/** Share of all lines that may be unreadable. Among `oneIn` lines or more, one unreadable line is always allowed. */
+/** Maximum share of unreadable lines. A file with at least `oneIn` lines may always have one. */
 const wrongMax = 0.01;
 const oneIn = 20;
-/** Share of all lines that may lack a cell: with more such lines the column is probably the wrong one. */
+/** Limit on the share of lines with a missing cell. Beyond it, the wrong column has probably been chosen. */
 const gapsMax = 0.5;
 
-/** The error of the first line that was left out; of the first unreadable line, if there is one. */
+/** The error for the first unreadable line or, failing that, for the first line with a missing cell. */
 function firstOf(plans: readonly FilePlan[], results: Parsed['results']) {
   const found = plans.flatMap((plan, i) => {
     let before = 0;
@@ -139,7 +139,10 @@ function firstOf(plans: readonly FilePlan[], results: Parsed['results']) {
   return violationError(plan, before, left);
 }
 
-/** Reports the lines that were left out: `broken` of them lack a cell, the others are unreadable. @throws ERR_DATA if they are too many */
+/**
+ * Warnings about skipped lines: `broken` lines have a missing cell, the rest are unreadable.
+ * @throws ERR_DATA if there are too many
+ */
 export function leftOut(
   plans: readonly FilePlan[],
   { results, rows, dropped, broken }: Pick<Parsed, 'results' | 'rows' | 'dropped' | 'broken'>,

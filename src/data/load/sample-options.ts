@@ -4,13 +4,13 @@ import type { FileForm, Format } from '../probe/shapes.ts';
 import type { Housing } from './housing.ts';
 import type { Watch } from './session.ts';
 
-/** Facts of the training set that a test set is read with. */
+/** Properties of the training set that are needed to read a test set the same way. */
 export type SamplesFacts = Pick<
   Samples,
   'storage' | 'columns' | 'base' | 'classes' | 'scale' | 'schema' | 'image'
 >;
 
-/** Facts of a saved model about the samples that it was trained on. */
+/** Extracts the properties of the training samples from the facts of a saved model. */
 export const samplesFacts = (facts: Readonly<Record<string, unknown>>): SamplesFacts =>
   ({ ...facts, columns: facts['features'] }) as unknown as SamplesFacts;
 
@@ -19,8 +19,8 @@ export type SamplesOptions = Watch &
     /** CSV: name or 0-based number of the label column, or 'last' (default). */
     readonly label?: string | undefined;
     /**
-     * CSV: several columns to predict. True: the label may name some, separated by commas. `kindOf` decides whether
-     * each has classes if `labels` does not.
+     * CSV: several columns to predict. If true, `label` may be a comma-separated list. Unless `labels` is set, `kindOf`
+     * decides for each column between classes and numbers.
      */
     readonly several?: boolean | readonly string[] | undefined;
     /** CSV: with `kindOf`, a label with fractions is a number to predict, not a class. */
@@ -28,37 +28,32 @@ export type SamplesOptions = Watch &
     /**
      * 'class' (default): labels are texts, targets are i32 indices into `classes`.
      * 'number': labels are numbers to predict, targets are f32 and there are no classes.
-     * 'none': there is no label column unless `label` names one, which is left out then.
+     * 'none': there are no labels. A column that `label` names is dropped.
      */
     readonly labels?: Labelling | undefined;
     /** CSV, with `like`: predictions are compared with the labels, so rows without one are left out. */
     readonly compared?: boolean | undefined;
-    /**
-     * CSV, with `like`: lines below the table are left out, too. By default there is a row for each line, to predict
-     * it.
-     */
+    /** CSV, with `like`: also drop notes and totals below the table. By default every line gets a prediction. */
     readonly tableAlone?: boolean | undefined;
-    /** CSV: kinds of columns that the file itself does not show. */
+    /** CSV: column types and other settings that cannot be inferred from the file. */
     readonly table?: TableOptions | undefined;
     /**
-     * CSV: a category becomes one number, not a column of its own, and a missing cell is NaN. 'numbers': only missing
-     * cells in columns of numbers are NaN.
+     * CSV: a category is encoded as one number instead of one-hot, and a missing cell is NaN. With 'numbers', the only
+     * change is that missing cells of numeric columns are NaN.
      */
     readonly coded?: boolean | 'numbers' | undefined;
     /** Width and height that images of other sizes are scaled to; detected when absent. */
     readonly imageSize?: { readonly width: number; readonly height: number } | undefined;
     /** CSV: whether a column that names the rows is kept as their ids. */
     readonly ids?: boolean | undefined;
-    /**
-     * Rows are ranked in groups: the column that names the group of each, in libsvm `qid`. Every host reads all rows.
-     */
+    /** Ranking: the column that names each row's group (`qid` in libsvm). Every host then reads all rows. */
     readonly group?: string | undefined;
     /**
-     * CSV: columns that describe the rows, such as weights, and are not learnt from, by the options that name them.
-     * Their missing cells are NaN.
+     * CSV: per-row metadata columns that are not features, such as weights, keyed by the option that names them. Their
+     * missing cells are NaN.
      */
     readonly rowColumns?: Readonly<Record<string, string>> | undefined;
-    /** The training set, for data that a model trained on it is applied to. */
+    /** The training set, when loading data for a trained model. */
     readonly like?: SamplesFacts | undefined;
     /** Decides where rows of libsvm and tables are stored; in memory when absent. */
     readonly housing?: Housing | undefined;
@@ -80,25 +75,25 @@ export type TableOptions = {
   readonly drop?: readonly string[];
   readonly categorical?: readonly string[];
   readonly numeric?: readonly string[];
-  /** Columns whose words count. */
+  /** Free-text columns, encoded as word counts. */
   readonly text?: readonly string[];
   /** Words are weighted by their rarity, and texts are normalized by their length. */
   readonly tfIdf?: boolean;
-  /** Words side by side count, too: "not good". */
+  /** Also count pairs of adjacent words: "not good". */
   readonly phrases?: boolean;
-  /** Missing numbers: the mean; the mean and a column that marks them; rows left out; an error. */
+  /** Missing numbers: impute the mean; impute it and add an indicator column; drop the row; or fail. */
   readonly missing?: 'mean' | 'category' | 'drop' | 'error';
   /** Codes that stand for missing values in any column: 99, -999. */
   readonly missingValues?: readonly (string | number)[];
-  /** The sign that separates fractions, where numbers could be read either way. */
+  /** The decimal separator, for numbers that are ambiguous. */
   readonly decimal?: ',' | '.';
-  /** 04/03/2001 is the 4th of March, where dates could be read either way. */
+  /** Read ambiguous dates day-first: 04/03/2001 is the 4th of March. */
   readonly dayFirst?: boolean;
-  /** Labels that differ by capitals alone are one class. */
+  /** Labels that differ only in case are one class. */
   readonly joinCase?: boolean;
 };
 
-/** Decides whether a column has classes or numbers, by its distinct texts and their rows. */
+/** Decides whether a column holds classes or numbers, given the row count of each distinct text. */
 export type KindOf = (
   name: string,
   texts: ReadonlyMap<string, number>,

@@ -1,5 +1,5 @@
-// One load in progress: its control words, its tasks in the pool, and their answers. The main thread only hands out
-// tasks and adds up their small answers.
+// The state of one load: its control block, its tasks in the thread pool, and their results. The main thread only
+// dispatches tasks and combines their small results.
 import { assert } from '../../base/assert.ts';
 import { fromFault, toFault } from '../../base/errors.ts';
 import { together, type Talk } from '../../base/together.ts';
@@ -26,15 +26,15 @@ import {
 import { aborted } from '../parse/stream.ts';
 
 const PROGRESS_MS = 100;
-/** Largest number of attempts to load. Each attempt may find another oddity of the texts, in one file after the other. */
+/** Maximum attempts of a load. Each attempt may find one more oddity (open/oddities.ts) in one more file. */
 const ATTEMPTS_MAX = 1000;
-/** Elements that the steps of one task handle together: some milliseconds. */
+/** Steps are batched into tasks of about this many elements: a few milliseconds of work. */
 const STEP_ELEMENTS = 1 << 20;
 
 export type Host = {
   readonly arena: Arena;
   readonly pool: LoaderPool;
-  /** The hosts that load the same files, each its share; this one alone when absent. */
+  /** The hosts that share the load of these files. Default: only this host. */
   readonly world?: World | undefined;
 };
 
@@ -48,17 +48,17 @@ export type Watch = Opening & {
   readonly whole?: boolean | undefined;
   readonly signal?: AbortSignal | undefined;
   /**
-   * Texts that a program has in memory, by the paths that messages call them. They are as parsers read them: UTF-8,
-   * composed, without line breaks in quotes.
+   * In-memory texts, keyed by the path that messages use. They must be ready for the parsers: UTF-8, NFC, and no line
+   * breaks inside quotes.
    */
   readonly given?: ReadonlyMap<string, SharedArrayBuffer> | undefined;
-  /** Directory for files of the load, such as unpacked text. Documents go into one, too: see `Session.spilling`. */
+  /** Directory for temporary files, such as unpacked text and spilled documents (see `Session.spilling`). */
   readonly spill?: { readonly directory: string } | undefined;
-  /** Files that lie at addresses. */
+  /** Files given by URL. */
   readonly remote?: RemoteFiles | undefined;
   /** Called at most ten times a second. */
   readonly onProgress?: ((bytesDone: number, bytesTotal: number) => void) | undefined;
-  /** Assumptions about the files, each told once, on rank 0. */
+  /** Called on rank 0, once for each assumption made about the files. */
   readonly onNote?: ((note: Note) => void) | undefined;
 };
 
@@ -74,31 +74,31 @@ export type Session = Host & {
   readonly given: ReadonlyMap<string, SharedArrayBuffer>;
   readonly opening: Opening;
   readonly control: SharedArrayBuffer;
-  /** The file of the load: see `spilling`. */
+  /** The spill file, if there is one: see `spilling`. */
   readonly spill: SpillFile | undefined;
   /**
-   * Like this load, but its numbers go into a file below `directory`, not into the arena. The caller closes the file;
-   * if the load fails, the load closes it.
+   * Returns a session that stores parsed values in a spill file under `directory` instead of the arena. The caller must
+   * close the file, unless the load fails.
    */
   spilling(directory: string, how?: Spilling): Promise<Session>;
-  /** Room for numbers of samples: see spill/places.ts. */
+  /** Allocates space for parsed values, in the arena or the spill file: see spill/places.ts. */
   allocateNumbers(bytes: number): number;
-  /** Bytes that the tasks will read, for onProgress. */
+  /** Sets the total number of bytes to read, for `onProgress`. */
   expect(bytes: number): void;
-  /** Tells people of an assumption. */
+  /** Reports an assumption to the user. */
   tell(note: Note): void;
-  /** Dense blocks are f32 from now on. */
+  /** Switches dense blocks from u8 to f32. */
   setWide(): void;
   isWide(): boolean;
-  /** Returns the finding of rank 0 on all hosts. */
+  /** Runs `find` on rank 0 only, and returns its result on all hosts. */
   byFirst<T>(find: () => Promise<T>): Promise<T>;
   /** Runs one task. @throws the error of the task */
   ask<T extends LoaderTask>(task: T): Promise<ResultOf<T>>;
-  /** Runs tasks; their answers are in order. @throws the error of the first that has one */
+  /** Runs tasks, and returns their results in order. @throws the error of the first task that failed */
   askEach<T extends LoaderTask>(tasks: readonly T[]): Promise<readonly ResultOf<T>[]>;
   /**
-   * Runs tasks, `threads` and a few ahead at a time. When a task has `failed`, no later task starts, and all earlier
-   * tasks are finished: so answers up to the first failure are the same on any machine.
+   * Runs tasks, slightly more than `threads` at a time. Once a task has `failed`, no later task starts, but all earlier
+   * ones finish. The results up to the first failure are therefore deterministic.
    */
   askAll<T extends LoaderTask>(
     tasks: readonly T[],
@@ -129,13 +129,13 @@ function groups(steps: readonly Step[]): Step[][] {
 
 type Asking = 'ask' | 'askEach' | 'askAll' | 'steps';
 
-/** The ways to run tasks on the threads. */
+/** Builds the session's methods that run tasks on the threads. */
 function asking(
   load: Pick<Session, 'pool' | 'files' | 'control' | 'spill'>,
   signal: AbortSignal | undefined,
 ): Pick<Session, Asking> {
   const { pool, files, control, spill } = load;
-  /** Runs a task on a thread, once its files are here. */
+  /** Fetches the bytes that a task reads, then runs it on a thread. */
   const run = async <T extends LoaderTask>(task: T): Promise<ResultOf<T> | Failure> => {
     try {
       await files.bring(task);
@@ -178,7 +178,7 @@ function asking(
   };
 }
 
-/** The control words of an attempt: the signal stops its tasks, and a timer reports progress, until `close`. */
+/** Creates the control block of one attempt. Until `close`, `signal` cancels its tasks and a timer reports progress. */
 function openControl({ signal, onProgress }: Watch) {
   if (signal?.aborted) throw aborted();
   const control = new SharedArrayBuffer(CONTROL_BYTES);
@@ -198,7 +198,7 @@ function openControl({ signal, onProgress }: Watch) {
     isWide: () => Atomics.load(cells, controlCell.wide) !== 0,
     expect(bytes: number) {
       total = bytes;
-      // Bytes that were read before, to unpack a file or to look at it, do not count.
+      // Reset the progress: bytes read earlier to unpack or probe a file do not count.
       Atomics.store(progress, PROGRESS_CELL, 0n);
     },
     close() {
@@ -209,8 +209,8 @@ function openControl({ signal, onProgress }: Watch) {
 }
 
 /**
- * Runs `load` with a session of its own. A failure on one host is a failure on all. Loading begins anew after text
- * that no parser reads: files.ts has it rewritten first.
+ * Runs `load` in a new session. If one host fails, all fail. If the parsers meet text that they cannot read, the load
+ * restarts, and files.ts has that file rewritten first.
  */
 export async function withSession<R>(
   host: Host,
@@ -221,7 +221,7 @@ export async function withSession<R>(
   const { signal, encoding, sheet, partitions = partitionsFor(world), whole = false } = watch;
   const { given = new Map<string, SharedArrayBuffer>() } = watch;
   const told = new Set<string>();
-  // A file is looked at in each attempt.
+  // Every attempt probes the files again, so drop repeated notes.
   const tell = (note: Note) => told.size < told.add(note.text).size && watch.onNote?.(note);
   const files = openFiles(world, { remote: watch.remote, folder: watch.spill?.directory });
   const texts = createTexts();
@@ -234,7 +234,7 @@ export async function withSession<R>(
     if (open !== undefined) await closeSpill(open);
   };
   const attempt = async (talk: Talk) => {
-    await closeFile(); // of an attempt that began anew
+    await closeFile(); // left over from the previous attempt
     const { report, close, ...words } = openControl(watch);
     const sessionWith = (spill?: SpillFile): Session => ({
       ...common,
@@ -265,7 +265,7 @@ export async function withSession<R>(
       } catch (error) {
         // These failures do not depend on the text of a file, and are the same on all hosts.
         const isFinal = ['ERR_ABORTED', 'ERR_PEER_LOST'].includes(toFault(error).code);
-        // Any other may be one host's alone, and caused by the text of another one.
+        // Other errors may be caused by an oddity that some host found. If so, retry.
         if (isFinal || !(await together(world, 'text', texts.collect))) throw error;
       }
       arena.release(mark);

@@ -1,6 +1,6 @@
-// The shares of hosts in a load. Each host runs a range of the parse tasks; answers are small, as the data stays where
-// it is, so every host gets all answers and continues as if it had run all tasks. A host keeps the rows of its workers'
-// partitions. Blocks are parsed whole; those at the ends of a share are cut by arithmetic, for their fields are offsets.
+// Splits a load among hosts. Each host runs a range of the parse tasks. The data stays where it is parsed, so results
+// are small: every host receives all of them and continues as if it had run every task. A host keeps the rows of its
+// workers' partitions. Blocks are parsed whole, and those at the ends of a share are trimmed by adjusting offsets.
 import { fromFault, SystemError } from '../../base/errors.ts';
 import { rangeOf, type Range } from '../../base/ranges.ts';
 import { partitionsOf } from '../../base/world.ts';
@@ -19,7 +19,7 @@ type Answer = ParseResult | Failure;
 export const isBroken = (answer: Answer): boolean =>
   answer.kind === 'failure' || answer.violation !== undefined;
 
-/** The host of each task: every host has a share of the bytes that suits its share of the rows. */
+/** Assigns each task to a host, so that a host's share of the bytes matches its share of the partitions. */
 function holdersOf({ world, partitions }: Session, weights: readonly number[]): number[] {
   const ends = world.threads.map((_, rank) => partitionsOf(world, partitions, rank).last);
   const total = sumOf(weights);
@@ -50,13 +50,13 @@ export async function askShared(session: Session, tasks: readonly ParseTask[]) {
     isBroken,
   );
   const own = found.map((answer, i) => [mine[i]!, answer] as const);
-  // Reports are some hundred bytes for a MiB of text, and the names of rows.
+  // A report is a few hundred bytes per MiB of text, plus the row names.
   const told = own.filter(([i, answer]) => isBroken(answer) || holders[i] === world.rank);
-  // A copy: decoded arrays would lie in what the hosts share.
+  // Copy first: deserialized arrays would otherwise be views into the buffer that the hosts share.
   const reports = (await talk.gather(serialize(told))).flatMap(
     (bytes) => deserialize(Uint8Array.from(bytes)) as typeof own,
   );
-  // A failure counts before this host's own answer, and that before the answer of another host.
+  // Precedence for each task: a failure, then this host's own answer, then another host's.
   const broken = reports.filter(([, answer]) => isBroken(answer));
   const byTask = new Map([...reports, ...own, ...broken.reverse()]);
   const count = Math.min(tasks.length, leastOf(broken, ([i]) => i) + 1);
@@ -65,7 +65,7 @@ export async function askShared(session: Session, tasks: readonly ParseTask[]) {
   return { answers, here };
 }
 
-/** The rows of all `rows` that this host holds. */
+/** The range of rows that this host holds, out of `rows` in total. */
 export function rowsHere({ world, partitions, whole }: Session, rows: number): Range {
   if (whole) return { first: 0, last: rows };
   const { first, last } = partitionsOf(world, partitions, world.rank);
@@ -73,7 +73,7 @@ export function rowsHere({ world, partitions, whole }: Session, rows: number): R
   return { first: at(first), last: at(last) };
 }
 
-/** Facts about the rows of each host, to be added up. Hosts that hold all rows would count them several times. */
+/** Gathers a value from each host, for summing. If every host holds all rows, returns only this host's value. */
 export async function ofOwnRows<T>({ world, talk, whole }: Session, own: T): Promise<readonly T[]> {
   return world.size === 1 || whole ? [own] : talk.exchange(own);
 }
@@ -87,7 +87,7 @@ function missing(pieces: readonly PlacedPiece[], range: Range): PlacedPiece[] {
   });
 }
 
-/** Parses blocks with rows of this host that another host had to parse. */
+/** Parses locally the blocks that contain rows of this host but were assigned to another host. */
 async function fetchRows(session: Session, parsed: Parsed): Promise<Parsed> {
   const lacking = missing(parsed.pieces, rowsHere(session, parsed.rows));
   const wanted = new Map<number, { first: number; last: number }>();
@@ -123,7 +123,7 @@ export function shareOf(session: Session, plans: readonly FilePlan[], parsed: Pa
   return fetchRows(session, parsed);
 }
 
-/** The facts about a complete file that readers need. */
+/** Describes a finished spill file for its readers. */
 export const completed = ({ path, descriptor, end }: SpillFile): DataFile => ({
   path,
   ...(descriptor !== undefined && { descriptor }),

@@ -12,7 +12,7 @@ import { ownRows, parseShare } from './shares.ts';
 import type { LoadedSamples, SamplesOptions } from './sample-options.ts';
 import { mostOf, sumOf } from '../lists.ts';
 
-/** The places of a parsed block, without what else is known of it. */
+/** Keeps only the sizes and addresses of a parsed block. */
 export const blockOf = ({
   rows,
   nonzeros,
@@ -39,7 +39,7 @@ export const leftOut = (dropped: number, columns: number): string[] =>
     ? []
     : [`${dropped} entries beyond the training data's ${columns} columns were left out`];
 
-/** Warnings for the notes of the libsvm kernel, each with the bits that it needs. */
+/** Warnings for the flags of the libsvm kernel. A warning applies if all bits of its mask are set. */
 const notes = [
   [1, 'qid: entries, the groups of a ranking, are ignored'],
   [2, 'indices that do not ascend in their line are sorted'],
@@ -47,13 +47,13 @@ const notes = [
   [4 | 8, 'empty lines are passed over; write a sample of zeros as 1:0'],
 ] as const;
 
-/** Only a training is told of groups. */
+/** The warning about ignored `qid` entries is only given in training. */
 const libsvmNotes = (found: number, isTraining: boolean): string[] =>
   notes
     .slice(isTraining ? 0 : 1)
     .flatMap(([bits, text]) => ((found & bits) === bits ? [text] : []));
 
-/** The common facts of samples that have not been loaded yet. */
+/** The fields common to all sketches, the size estimates of samples before they are loaded. */
 export const sketched = (
   { rows, nonzeros, classes }: Pick<Sampled, 'rows' | 'nonzeros' | 'classes'>,
   labels: Labelling,
@@ -65,7 +65,7 @@ export const sketched = (
   classes: labels === 'class' ? classes : [],
 });
 
-/** libsvm: base 0 if any index is 0, else 1. */
+/** Loads libsvm files. Indices are 0-based if any index is 0, else 1-based. */
 export async function loadLibsvm(
   given: Session,
   probes: readonly Probe[],
@@ -94,7 +94,7 @@ export async function loadLibsvm(
   const highest = mostOf(pieces, (piece) => piece.highest, base - 1);
   const columns = like?.columns ?? highest - base + 1;
   const merged = await classesOf(session, pieces, options);
-  // Without other information, the kernel took the indices for 1-based.
+  // The kernel assumed 1-based indices, so correct them if they turn out to be 0-based.
   const shifted = base === 0 && like === undefined ? pieces.filter(({ here }) => here) : [];
   await session.steps(
     shifted.map(({ nonzeros: n, index: x }) => ({ op: 'i32_shift', n, delta: 1, x })),
@@ -127,7 +127,7 @@ export function denseLayout(columns: number, wide: boolean) {
   return { storage, stride: Math.ceil(columns / lanes) * lanes };
 }
 
-/** Blocks of one storage: u8 when every value of the data is an integer in 0..255. */
+/** Brings all blocks to one storage type: u8 if every value is an integer in 0..255, else f32. */
 export async function denseBlocks(
   session: Session,
   pieces: readonly PlacedPiece[],

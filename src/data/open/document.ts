@@ -1,4 +1,4 @@
-// The text of a file that is a document: decoded, without the headers and attachments of a mail.
+// Reads a whole file as one text document. Mails lose their headers and attachments.
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
@@ -10,7 +10,7 @@ import { wrappingOf } from './recognise.ts';
 import { damageOf, refuse } from './refused.ts';
 import { unreadableText } from './unreadable.ts';
 
-/** The bytes of the file at `place`, inflated if it is compressed; messages call it `path`. @throws ERR_DATA */
+/** Reads the file at `place`, and inflates it if it is gzipped. `path`: its name in messages. @throws ERR_DATA */
 export async function bytesOf(path: string, place: string): Promise<Buffer> {
   const bytes = await readFile(place).catch((error: Error) => {
     throw new SystemError('ERR_DATA', unreadableText(path, error), { cause: error });
@@ -21,7 +21,7 @@ export async function bytesOf(path: string, place: string): Promise<Buffer> {
   });
 }
 
-/** Beginning of a mail with encoded parts; notes on a forum have other headers, which are text. */
+/** Matches the headers of a real mail. Forum posts have other headers, which are kept as text. */
 const MAIL =
   /^(?:[\w-]+:[^\n]*\n(?:[ \t][^\n]*\n)*)*?(?:received|mime-version|content-type|content-transfer-encoding):/i;
 
@@ -35,8 +35,8 @@ export type Document = {
 };
 
 /**
- * The document at `place`. `encoding`: the encoding of texts that are not UTF-8; the one that suits the words best when
- * absent. @throws ERR_DATA for a file that is not text
+ * Reads the document at `place`. `encoding` applies to text that is not UTF-8; by default it is guessed from the words.
+ * @throws ERR_DATA for a file that is not text
  */
 export async function documentAt(
   path: string,

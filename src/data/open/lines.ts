@@ -1,6 +1,6 @@
-// Text as parsers read it: composed characters (NFC), line feeds between lines, and no line break
-// inside a quoted field. A record that loses line breaks is followed by as many empty lines, which
-// parsers skip and count: every line keeps its number.
+// Normalizes text for the parsers: NFC, LF line ends, and no line breaks inside quoted fields. A record that is joined
+// from several lines is followed by one empty line per removed break. Parsers skip but count these, so line numbers
+// stay correct.
 import { limits } from '../../base/limits.ts';
 import { quoted, errorAt } from '../parse/codes.ts';
 import { closingBelow, leftOpen, QUOTE, withoutBackslashes, withQuoted } from './quotes.ts';
@@ -12,15 +12,15 @@ export type Plainer = {
   end(): string;
 };
 
-/** A quote that its line does not close. */
+/** Position of a quote that is not closed on its line. */
 type Open = { readonly line: number; readonly at: number };
 
-/** The rest of a quoted field whose quotes have backslashes. */
+/** Matches the rest of a quoted field that escapes quotes with backslashes. */
 const FIELD = /^(?:[^"\\]|\\.|"")*/;
 
 /**
- * Writes "" for \" in quoted fields. `isWithin`: the line begins within a quoted field. After a \" in the field's
- * earlier lines, each further \" of the field is a quote, too.
+ * Returns a function that replaces \" by "" in the quoted fields of a line. `isWithin`: the line starts inside a quoted
+ * field. Once a field has used \" as an escape, every \" on its later lines is one too.
  */
 function createDoubler(delimiter: string) {
   let isMarked = false;
@@ -37,14 +37,14 @@ function createDoubler(delimiter: string) {
 
 /** Joins the lines of records whose quoted fields have line breaks. */
 function createJoiner(path: string, delimiter: string) {
-  /** Lines of a record with an open quote: as given, and with "" for \". */
+  /** Lines of the unfinished record: as `given`, and with \" replaced by "". */
   let record: { readonly given: string; readonly line: string }[] = [];
   let length = 0;
   let open: Open | undefined;
   let number = 0;
   let joined: string[] = [];
   const doubled = createDoubler(delimiter);
-  /** Numbers of the lines in which `reopen` has put a field in quotes: backslashes are text there. */
+  /** Lines on which `reopen` has quoted a field. Their backslashes are literal. */
   const literal = new Set<number>();
   const refuse = ({ line, at }: Open) => {
     const text = record[line - (number - record.length + 1)]?.given ?? '';
@@ -54,7 +54,7 @@ function createJoiner(path: string, delimiter: string) {
     const found = quoted(text.slice(at, at + 50));
     return errorAt(path, line, column, rule, found);
   };
-  /** The open quote is text: the lines are read again. */
+  /** Treats an unclosed quote as literal text and re-reads the lines. Only for tab-separated files; others throw. */
   const reopen = (from: Open): void => {
     if (delimiter !== '\t') throw refuse(from);
     literal.add(from.line);
@@ -105,7 +105,7 @@ function createJoiner(path: string, delimiter: string) {
   };
 }
 
-/** `delimiter`: the character between the fields of quoted text; without it quotes mean nothing. */
+/** `delimiter`: the field separator. If it is undefined, quotes are ordinary characters. */
 export function createPlainer(path: string, delimiter: string | undefined): Plainer {
   const joiner = delimiter === undefined ? undefined : createJoiner(path, delimiter);
   let rest = '';
@@ -117,7 +117,7 @@ export function createPlainer(path: string, delimiter: string | undefined): Plai
   return {
     push(piece) {
       const text = rest + piece;
-      // Carriage returns at the end may have their line feed in the next piece.
+      // Hold back trailing CRs: their LF may arrive in the next piece.
       let last = text.length - 1;
       while (text[last] === '\r') last -= 1;
       const end = Math.max(text.lastIndexOf('\n', last), text.lastIndexOf('\r', last)) + 1;

@@ -1,5 +1,5 @@
-// Examines the files of a load until each has a format: a file that is wrapped, or has oddities, is first rewritten
-// as a file of this host's own, a layer at a time. The caller's thread only waits.
+// Probes the files of a load until each has a format. A file that is wrapped (compressed, archived, …) or has oddities
+// is first rewritten to a local temporary file, one layer at a time. The calling thread only waits.
 import { stat } from 'node:fs/promises';
 import { SystemError } from '../../base/errors.ts';
 import type { Session } from '../load/session.ts';
@@ -13,29 +13,29 @@ import { inOrder } from '../lists.ts';
 
 export type Asked = Omit<ProbeTask, 'kind' | 'path' | 'place' | 'text' | 'known'>;
 
-/** A file that was looked at. */
+/** The result of probing a file. */
 export type Look = {
   readonly probe: Probe;
   /** Bytes of the named file; undefined if it has no size. */
   readonly size: number | undefined;
-  /** Place of the text, if it is not in the named file. */
+  /** Path of the rewritten text, if the named file is not read directly. */
   readonly place?: string;
-  /** The file is only compressed, and any host can unpack it. */
+  /** Set if compression is the only layer, so that any host can unpack the file itself. */
   readonly packing?: Wrapping;
-  /** Known facts about the text: bits of its cell (oddities.ts). */
+  /** The `oddity` bits known for the text (oddities.ts). */
   readonly known: number;
 };
 
 /** A workbook in an archive in an archive has three layers; more do not occur in real data. */
 const LAYERS_MAX = 5;
-/** Former format of a table that was made of texts with a file each. */
+/** Source format (see `Text.was`) of a table that is built from one text file per row. */
 export const TEXTS = 'a folder of texts';
 /** Compressed formats of files of any kind. */
 const packings = ['gzip', 'bzip2', 'xz', 'zstd'] as const;
-/** Former formats of tables that have a text and its label in each row. */
+/** Source formats that give a table with a text and a label in each row. */
 const labelledTexts = [TEXTS, 'fastText'];
 
-/** Makes a new file the text of `path`. */
+/** Redirects `path` to the rewritten file at `place`, and records the layer that was removed. */
 function replace(
   { files, texts, tell }: Session,
   path: string,
@@ -50,7 +50,7 @@ function replace(
   notes.forEach(tell);
 }
 
-/** Writes the contents of `path` into a new file, which takes its place. */
+/** Unwraps one layer of `path` into a temporary file, which is read in its place. */
 export async function open(
   session: Session,
   path: string,
@@ -60,7 +60,7 @@ export async function open(
   const place = files.placeOf(path);
   const { place: to } = await files.scratch.create();
   const text = texts.of(path);
-  // Text that was written here before is UTF-8, whatever the file was.
+  // Text that we have already rewritten is UTF-8, whatever the original encoding.
   const encoding = bitsOf(text.cell) & oddity.plain ? 'utf-8' : opening.encoding;
   const task = { ...how, ...opening, encoding, path, place, to, control };
   const result = await session.ask({ ...task, kind: 'open' });
@@ -71,7 +71,7 @@ export async function open(
   renew(text, (result.content === 'bytes' ? 0 : oddity.plain) | (unbroken ? oddity.unbroken : 0));
 }
 
-/** Makes a table of texts with a file each, which takes the place of `path`. */
+/** Builds a table with one row per text file. The table is read in place of `path`. */
 export async function gatherTexts(session: Session, path: string, texts: TextFiles): Promise<void> {
   const { writeTexts } = await import('./text-folder.ts');
   const { place: to } = await session.files.scratch.create();
@@ -79,7 +79,7 @@ export async function gatherTexts(session: Session, path: string, texts: TextFil
   replace(session, path, to, { was: TEXTS, content: 'table', names: true, notes });
 }
 
-/** Makes a table of a folder with texts, if `path` is one. */
+/** If `path` is a folder of texts, converts it to a table. */
 async function openFolder(session: Session, path: string, asked: Asked): Promise<void> {
   const { files, given } = session;
   const { purpose, format = 'csv', columns } = asked;
@@ -89,7 +89,7 @@ async function openFolder(session: Session, path: string, asked: Asked): Promise
   if (found !== undefined) await gatherTexts(session, path, found);
 }
 
-/** Tells of the given options, by their names, that they have no effect on a file. */
+/** Warns that the `options` that are set have no effect on this file. */
 export function tellIdle({ tell }: Session, path: string, options: object, why: string): void {
   const names = Object.entries(options).flatMap(([name, value]) =>
     value === undefined ? [] : [`--${name.replace(/[A-Z]/g, '-$&').toLowerCase()}`],
@@ -98,7 +98,7 @@ export function tellIdle({ tell }: Session, path: string, options: object, why: 
   if (names.length > 0) tell({ text: `${path}: ${rule}: ${why}`, doubt: true });
 }
 
-/** Tells of options about the form of a file that do not apply to it. */
+/** Warns of --sheet, --delimiter and --header if they do not apply to this file. */
 function tellUnformed(
   session: Session,
   { path, format }: Probe,
@@ -108,7 +108,7 @@ function tellUnformed(
   const what = [...was].at(-1) ?? format;
   const { sheet } = [...was].some((own) => own.startsWith('xlsx')) ? {} : session.opening;
   tellIdle(session, path, { sheet }, 'this is no workbook');
-  // A table may name images, and programs say the form of their own rows.
+  // No warning for images, which a table may list, or for in-memory rows, whose format the caller sets.
   if (session.given.has(path) || format === 'images') return;
   const isTable = format === 'csv' || format === 'ratings';
   const isNamed = !isTable || (isConverted && table?.header !== undefined);
@@ -130,7 +130,7 @@ async function lookAt(session: Session, path: string, asked: Asked): Promise<Loo
   for (let layer = 0; layer <= LAYERS_MAX; layer++) {
     const place = files.placeOf(path);
     const known = bitsOf(text.cell);
-    // Options about the text of tables do not apply to a file that was converted to one.
+    // A file that was converted to a table uses the converter's delimiter and header, not the user's.
     const format = purpose === 'ratings' ? purpose : ('csv' as const);
     const form: FileForm | undefined = text.table && { ...text.table, format };
     const how = { ...asked, ...form, encoding: opening.encoding, text: given.get(path) };
@@ -150,7 +150,7 @@ async function lookAt(session: Session, path: string, asked: Asked): Promise<Loo
   throw new SystemError('ERR_DATA', `${path}: more than ${LAYERS_MAX} wrappings; unpack it first`);
 }
 
-/** Bytes of the file at `path`; undefined for a source without a size, which is received first. */
+/** Size of the file in bytes, or undefined if it has none. A pipe is first copied to a temporary file. */
 async function sizeAt({ files, control, tell, given }: Session, path: string) {
   const text = given.get(path);
   if (text !== undefined) return text.byteLength;
@@ -166,8 +166,8 @@ async function sizeAt({ files, control, tell, given }: Session, path: string) {
 }
 
 /**
- * The column with labels, in a file of labels and perhaps numbers of the rows; −1: the file has other columns.
- * Shuffled rows have such numbers in both files.
+ * Index of the label column in a file of labels and an optional row index; −1 for any other file. If the rows are
+ * shuffled, the index does not ascend, so the data file must have an index column too.
  */
 function labelsIn({ headings, fields, rising = [] }: CsvShape, data: CsvShape): number {
   if (fields === 1) return 0;

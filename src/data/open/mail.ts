@@ -14,7 +14,7 @@ const plainHtml = (html: string): string =>
 
 type Part = { readonly headers: ReadonlyMap<string, string>; readonly body: string };
 
-/** Headers in small letters, and the bytes behind them as a character each. */
+/** Splits a mail part into headers, with lower-case names, and a body with one character per byte. */
 function partOf(text: string): Part {
   const end = /\r?\n\r?\n/.exec(text);
   const head = end === null ? text : text.slice(0, end.index);
@@ -32,18 +32,18 @@ function decoded(bytes: Buffer, charset: string): string {
   try {
     return new TextDecoder(charset).decode(bytes);
   } catch {
-    return bytes.toString('latin1'); // an encoding that nobody knows
+    return bytes.toString('latin1'); // unknown charset
   }
 }
 
-/** =E4 is a byte, and = at the end of a line joins it with the next. */
+/** Decodes quoted-printable: =E4 is a byte, and a trailing = joins two lines. */
 function unquoted(text: string): Buffer {
   const plain = text.replace(/=[ \t]*\r?\n/g, '');
   const byte = (_: string, code: string) => String.fromCharCode(Number.parseInt(code, 16));
   return Buffer.from(plain.replace(/=([\dA-F]{2})/gi, byte), 'latin1');
 }
 
-/** =?utf-8?B?4oKs?= */
+/** Decodes the encoded words of a header, such as =?utf-8?B?4oKs?=. */
 const decodedHeader = (text: string): string =>
   text
     .replace(/\?=\s+=\?/g, '?==?')
@@ -64,7 +64,7 @@ function textsIn({ headers, body }: Part): readonly string[] {
     const texts = parts
       .filter((part) => !part.startsWith('--'))
       .map((part) => textsIn(partOf(part.replace(/^[^\n]*\n/, ''))));
-    // The same text in several forms, the plainest first.
+    // The parts are alternative versions of one text, the plainest first.
     if (/^multipart\/alternative/i.test(type)) return texts.find(({ length }) => length > 0) ?? [];
     return texts.flat();
   }

@@ -1,6 +1,6 @@
-// Oddities of text that parsers cannot read. Loader threads look for them in every chunk, while it is in the cache,
-// and note them in a cell that all tasks of a file share. The first oddity ends the load: the file is written again
-// without any, and loading begins anew. The facts about the text of each file outlive that attempt.
+// Oddities are features of text that the parsers cannot read. Loader threads check every chunk while it is in cache,
+// and set bits in a cell that all tasks of the file share. The first oddity aborts the attempt: the file is rewritten
+// without it, and the load restarts. The state of each file's text (`Text`) is kept across attempts.
 import { code, type Violation } from '../parse/codes.ts';
 import type { Rules } from '../parse/rules.ts';
 import type { LoaderThread } from '../parse/thread.ts';
@@ -16,7 +16,7 @@ export const oddity = {
   crAlone: 4,
   /** Quoted fields have line breaks, or backslashes before quotes. */
   oddQuotes: 8,
-  /** Written by this process: the text is UTF-8, composed, and has no CR alone. */
+  /** Rewritten by this process, so known to be UTF-8 and NFC, without a lone CR. */
   plain: 16,
   /** Written by this process, without odd quotes. */
   unbroken: 32,
@@ -39,7 +39,7 @@ export function note(cell: SharedArrayBuffer, bits: number): void {
 
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** Decides a case that the kernel leaves open: Indic vowels or Hangul may well be composed. */
+/** Exact check for text that the kernel flags as possibly not NFC: Indic vowels and Hangul often are NFC. */
 function lookClosely(text: Uint8Array): number {
   try {
     const decoded = strict.decode(text);
@@ -49,7 +49,7 @@ function lookClosely(text: Uint8Array): number {
   }
 }
 
-/** True if quoted fields of a text have backslashes before quotes, as in "5\" pipe": to parsers such a quote closes its field. */
+/** True if a quoted field escapes a quote with a backslash, as in "5\" pipe". Parsers would end the field there. */
 function hasBackslashes(text: Buffer, delimiter: string): boolean {
   for (let at = text.indexOf('\\"'); at >= 0;) {
     const next = text.indexOf(10, at);
@@ -60,7 +60,7 @@ function hasBackslashes(text: Buffer, delimiter: string): boolean {
   return false;
 }
 
-/** Notes the oddities of the lines [begin, end), addresses in the shared memory, and ends the load. */
+/** Checks the text at addresses [begin, end) for oddities. If it has any, records them and cancels the attempt. */
 export function noteOddities(
   thread: LoaderThread,
   task: ParseTask,
@@ -81,10 +81,7 @@ export function noteOddities(
   Atomics.store(new Int32Array(control), controlCell.cancel, 1);
 }
 
-/**
- * The delimiter of a table's rows; undefined for texts without quoted fields, and for ratings, which rarely have
- * quoted fields.
- */
+/** The field delimiter. Undefined for plain text, and for ratings, which rarely have quoted fields. */
 function delimiterOf(rules: Rules): string | undefined {
   if (rules.kind === 'named') return undefined;
   const fields = rules.kind === 'text' ? rules.fields : rules;
@@ -94,8 +91,8 @@ function delimiterOf(rules: Rules): string | undefined {
 }
 
 /**
- * Infers a property of the whole file from a violation. A quote that its line does not close shows that quoted fields
- * have line breaks; a line that is too long may show that carriage returns end the lines.
+ * Records the oddity that may explain a parse error. An unclosed quote suggests line breaks inside quoted fields. An
+ * overlong line suggests that lines end in CR.
  */
 export function noteViolation({ odd }: Source, violation: Violation): void {
   if (odd === undefined) return;
@@ -106,11 +103,11 @@ export function noteViolation({ odd }: Source, violation: Violation): void {
 export type Text = {
   /** The cell in which tasks note oddities. */
   cell: SharedArrayBuffer;
-  /** Former formats of the file, from the outside in. */
+  /** The formats that the file was unwrapped from, outermost first. */
   readonly was: Set<string>;
   /** Settings of the table that the file was converted to. */
   table?: FileForm;
-  /** The file had another format than separated text. */
+  /** The table was converted from a format other than delimited text. */
   isConverted?: boolean;
   /** The last probe of the file. */
   last?: Probe;
@@ -140,7 +137,7 @@ export function createTexts() {
     const own = [...texts].map(([path, { cell }]) => [path, oddIn(bitsOf(cell))] as const);
     for (const text of texts.values()) {
       text.odd = 0;
-      // The next attempt finds the remaining ones.
+      // Clear the oddity bits; the next attempt finds any that remain.
       renew(text, bitsOf(text.cell) & (oddity.plain | oddity.unbroken));
     }
     const all = (await talk.exchange(own)).flat();

@@ -1,4 +1,4 @@
-// Opens a file that no parser reads as it is. Each format's code is loaded with the first file that needs it.
+// Converts a file that the parsers cannot read directly. The code for each format is imported on first use.
 import { isCompressed } from '../../base/packings.ts';
 import { openBytes, type Bytes } from '../bytes.ts';
 import { damageOf } from './refused.ts';

@@ -1,4 +1,4 @@
-// The output file of a conversion: written in pieces, within the free space, until it is aborted.
+// Writes the output file of a conversion in pieces. Stops when disk space runs out or the load is cancelled.
 import { closeSync, openSync, statfsSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
@@ -14,15 +14,15 @@ const SHARE = 0.9;
 
 export type Output = {
   write(bytes: Uint8Array): void;
-  /** Text is gathered into larger pieces. */
+  /** Writes text, buffered into larger pieces. */
   text(text: string): void;
   /** Writes a line of comma-separated values. */
   row(cells: readonly Cell[]): void;
 };
 
 /**
- * Runs `body` with the file that the task writes. @throws ERR_LIMIT when the text needs more room than is free,
- * ERR_ABORTED at once when cancelled
+ * Runs `body` with the task's output file.
+ * @throws ERR_LIMIT if the text exceeds the free disk space; ERR_ABORTED at the first write after a cancellation
  */
 export async function withOutput<R>(
   { path, to, control }: Pick<OpenTask, 'path' | 'to' | 'control'>,
@@ -55,7 +55,7 @@ export async function withOutput<R>(
   };
   try {
     const result = await body({ write, text, row: (cells) => text(`${lineText(cells)}\n`) });
-    // Also with nothing left to write: the text is incomplete when the reader was told to stop.
+    // Write even if the buffer is empty: `write` throws after a cancellation, which leaves the text incomplete.
     write(Buffer.from(waiting));
     return result;
   } finally {

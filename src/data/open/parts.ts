@@ -1,19 +1,19 @@
-// Folders of a data set that are parts of it, not classes: ImageNet, Kaggle, Keras and 20 Newsgroups have a folder
-// for training and others for evaluation, each with a folder for each class.
+// Tells the splits of a data set ("parts": train, val, test) from class folders. ImageNet, Kaggle, Keras and 20
+// Newsgroups have one folder per split, each with one subfolder per class.
 //
 //     shapes/train/bar/0.png    shapes/val/bar/0.png    shapes/test/7.png
 import { join } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
 import { entriesIn } from './paths.ts';
 
-/** Column of the texts, in a table that is made of a folder of texts. */
+/** Name of the text column in a table built from a folder of texts. */
 export const textColumn = 'text';
 
 type Role = 'train' | 'val' | 'test' | 'new';
 
 type Part = {
   readonly role: Role;
-  /** Folder of its classes, below the given folder: `train`, `seg_train/seg_train`. */
+  /** Relative path of the folder that holds its class folders: `train`, `seg_train/seg_train`. */
   readonly at: string;
   /** The part has a folder for each class. */
   readonly hasClasses: boolean;
@@ -22,7 +22,7 @@ type Part = {
 export type Parts = {
   readonly folder: string;
   readonly parts: readonly Part[];
-  /** Folders beside the parts, which may be classes. */
+  /** Sibling folders of the parts; they may be classes. */
   readonly others: readonly string[];
 };
 
@@ -38,7 +38,7 @@ export function roleOf(name: string): Role | undefined {
   return roles.find(([, pattern]) => pattern.test(words))?.[0];
 }
 
-/** Files that may lie beside images and texts, and are neither. */
+/** Auxiliary files that often accompany images and texts. They are not counted. */
 const beside = /\.(json|xml|csv|tsv|ya?ml|md|pdf|py|ipynb|mat|pkl|h5)$/i;
 
 type Entries = { readonly folders: readonly string[]; readonly files: number };
@@ -50,7 +50,7 @@ async function entriesOf(path: string): Promise<Entries> {
   return { folders: folders.sort(), files: files.length };
 }
 
-/** Number of folders with a single subfolder that are skipped: archives are often unpacked like that. */
+/** Maximum depth of single-subfolder nesting to skip. Unpacking an archive often adds such levels. */
 const LEVELS_MAX = 3;
 
 /** Skips folders that have a single subfolder and nothing else. */
@@ -73,7 +73,7 @@ async function partOf(folder: string, name: string, role: Role): Promise<Part> {
   return { role, at: hasClasses ? at : name, hasClasses };
 }
 
-/** The parts in a folder; undefined if its folders are classes, or there are none. */
+/** Finds the splits in a folder; undefined if its subfolders are classes, or if it has none. */
 export async function partsOf(path: string): Promise<Parts | undefined> {
   const { at, folders } = await unwrapped(path, '');
   const parts: Part[] = [];
@@ -89,12 +89,12 @@ export async function partsOf(path: string): Promise<Parts | undefined> {
   }
   const found = { folder: path, parts, others };
   if (parts.some(({ hasClasses }) => hasClasses)) return found;
-  // A class may be called "train" beside "bus"; "train" beside "test" is a part.
+  // Next to "bus", "train" is a class; next to "test", it is a split.
   const isDivided = others.length === 0 && new Set(parts.map(({ role }) => role)).size > 1;
   return isDivided ? found : undefined;
 }
 
-/** The error that asks for the folder to read. */
+/** The error that asks the user to name the folder of one split. */
 export function refuseParts({ folder, parts, others }: Parts): SystemError {
   const list = (names: readonly string[]) => names.join(', ');
   const divided = parts.filter(({ hasClasses }) => hasClasses).map(({ at }) => at);
@@ -114,13 +114,11 @@ export function refuseParts({ folder, parts, others }: Parts): SystemError {
   return new SystemError('ERR_DATA', `${rule}${mixed}; ${remedy}${trial}`);
 }
 
-/**
- * The class of a file by its name below the folder: the first folder that is neither a part nor contains the parts.
- */
+/** The class of a file: the first folder of its relative path, after the path of its split if it has one. */
 export function classFolder(name: string, found?: Parts): string | undefined {
   const part = found?.parts.find(({ at }) => name.startsWith(`${at}/`));
   const below = part === undefined ? name : name.slice(part.at.length + 1);
   const end = below.indexOf('/');
-  // A Mac writes "é" as two characters.
+  // macOS stores "é" as two code points.
   return end < 0 ? undefined : below.slice(0, end).normalize('NFC');
 }

@@ -1,8 +1,8 @@
-// The files that paths stand for: a folder stands for the files in it.
+// Expands paths to files: a folder stands for all files under it.
 import { readdir, realpath, stat } from 'node:fs/promises';
 import { join, relative, sep } from 'node:path';
 
-/** A file, on its own or of a folder. */
+/** A file that was named directly, or found in a named folder. */
 export type NamedFile = {
   readonly path: string;
   readonly bytes: number;
@@ -14,10 +14,10 @@ export type NamedFile = {
 
 const byText = (a: string, b: string) => (a < b ? -1 : a > b ? 1 : 0);
 
-/** The same order and names on every system. */
+/** Uses forward slashes, so that names and their order are the same on every system. */
 const slashed = (path: string) => (sep === '/' ? path : path.replaceAll(sep, '/'));
 
-/** True for a folder; false for a path that cannot be examined, whose error reading will report. */
+/** True for a folder. False if `stat` fails; reading the path will report that error. */
 export async function isFolder(path: string): Promise<boolean> {
   return stat(path).then(
     (found) => found.isDirectory(),
@@ -40,10 +40,10 @@ export async function entriesIn(folder: string): Promise<readonly Entry[]> {
   );
 }
 
-/** Files of a folder and its subfolders, by path. `above`: the folders that it lies in. */
+/** All files under a folder, sorted by path. `above`: real paths of its ancestors. */
 async function filesUnder(folder: string, above: readonly string[] = []): Promise<string[]> {
   const own = await realpath(folder);
-  // A link may lead back to a folder above it.
+  // Guard against symlink cycles.
   if (above.includes(own)) return [];
   const lists = await Promise.all(
     (await entriesIn(folder)).map(async ({ name, isFolder: hasFiles }) => {
@@ -54,12 +54,12 @@ async function filesUnder(folder: string, above: readonly string[] = []): Promis
   return lists.flat().sort((a, b) => byText(slashed(a), slashed(b)));
 }
 
-/** Number of paths that the file system is asked about at the same time. */
+/** Maximum number of concurrent `stat` calls. */
 const ASKED = 256;
 
 /**
- * The files in the order of the paths, files of a folder by path. `placeOf`: the place of a file, which may differ
- * from the path.
+ * Expands `paths` to files, in the given order; the files of a folder are sorted by path. `placeOf` maps a path to
+ * where the file is actually stored.
  */
 export async function namedFiles(
   paths: readonly string[],

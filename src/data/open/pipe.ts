@@ -1,4 +1,4 @@
-// Data that comes through a pipe, or as standard input, into a file: parsers read a file more than once.
+// Copies a pipe or standard input to a temporary file, because the parsers read their input more than once.
 import { closeSync, constants, openSync, readSync, type Stats } from 'node:fs';
 import { Socket } from 'node:net';
 import { dirname } from 'node:path';
@@ -14,7 +14,7 @@ import type { Note } from '../tasks.ts';
 
 const TICK_MS = 100;
 const FIRST_BYTES = 64 * 1024;
-/** Silence after which a message explains what the run waits for. */
+/** After this long without data, the user is told what the run is waiting for. */
 const TOLD_MS = 3_000;
 
 type Receiving = {
@@ -30,7 +30,7 @@ export function isPipe(path: string, found: Stats | undefined): boolean {
   return path === '-' || found?.isFIFO() === true || (isStandardInput(path) && found !== undefined);
 }
 
-/** Waits until a pipe has a writer. Opening it does not block, and reads return the end of the file until then. */
+/** Opens a pipe without blocking, and polls until it has a writer. Until then, reads return end-of-file. */
 async function openPipe(path: string, control: SharedArrayBuffer): Promise<Readable> {
   const begunMs = performance.now();
   const fd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
@@ -53,7 +53,7 @@ async function openPipe(path: string, control: SharedArrayBuffer): Promise<Reada
   }
 }
 
-/** Available bytes: 0 without a writer, undefined while a writer has sent nothing. */
+/** Non-blocking read. Returns the byte count: 0 if there is no writer, undefined if it has sent nothing yet. */
 function readNow(fd: number, into: Buffer): number | undefined {
   try {
     return readSync(fd, into);

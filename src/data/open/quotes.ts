@@ -1,5 +1,5 @@
-// Quoted fields of a line (RFC 4180). Only a quote at the beginning of a field opens a quoted field. Inside the
-// field, "" is a quote of the text.
+// Scans the quoted fields of a line (RFC 4180). Only a quote at the start of a field opens a quoted field. Inside it,
+// "" is a literal quote.
 
 export const QUOTE = '"';
 
@@ -8,7 +8,7 @@ function isBlank(character: string | undefined, delimiter: string): boolean {
   return character === ' ' || (character === '\t' && delimiter !== '\t');
 }
 
-/** The place behind the quote that closes the field whose text begins at `at`; −1 if no quote closes it. */
+/** Index after the closing quote of the field whose text starts at `at`; −1 if it is unclosed. */
 function closing(line: string, at: number): number {
   for (let next = line.indexOf(QUOTE, at); next >= 0; next = line.indexOf(QUOTE, next + 2)) {
     if (line[next + 1] !== QUOTE) return next + 1;
@@ -16,7 +16,7 @@ function closing(line: string, at: number): number {
   return -1;
 }
 
-/** Place of the opening quote that the line does not close, or −1. `at`: the beginning of a field, or behind a quote. */
+/** Index of an unclosed opening quote, or −1. `at`: where to start, at a field start or after a closing quote. */
 export function leftOpen(line: string, delimiter: string, at: number): number {
   for (let from = at; line.includes(QUOTE, from); from += 1) {
     while (isBlank(line[from], delimiter)) from += 1;
@@ -31,7 +31,9 @@ export function leftOpen(line: string, delimiter: string, at: number): number {
   return -1;
 }
 
-/** The quote at `at` begins a field: text follows it, and the line or a delimiter precedes it. */
+/**
+ * True if the quote at `at` opens a field: text follows it, and a delimiter (in TSV, or the line start) precedes it.
+ */
 function opensField(line: string, delimiter: string, at: number): boolean {
   const next = line[at + 1];
   const isEnd = next === undefined || next === delimiter || next === '\r';
@@ -43,10 +45,9 @@ function opensField(line: string, delimiter: string, at: number): boolean {
 }
 
 /**
- * Looks for the end of a quoted field in the line below its opening quote. Returns the place behind the closing
- * quote; −1 if the whole line belongs to the field; undefined if the quote above opened no field, as in
- * `ham<tab>"wait for me`: then the next field begins before any quote closes this one. Fields between tabs have no
- * line breaks.
+ * Looks for the end of a quoted field that was opened on an earlier line. Returns the index after the closing quote, or
+ * −1 if the whole line belongs to the field. Returns undefined if another field starts first, so the earlier quote was
+ * literal text, as in `ham<tab>"wait for me`. In a tab-separated file, any tab starts another field.
  */
 export function closingBelow(line: string, delimiter: string): number | undefined {
   const end = closing(line, 0);
@@ -55,7 +56,7 @@ export function closingBelow(line: string, delimiter: string): number | undefine
   return end > 0 && opensField(line, delimiter, end - 1) ? undefined : end;
 }
 
-/** Puts the field at `at`, which begins with a quote that is text, in quotes of its own. */
+/** Quotes and escapes the field at `at`, which starts with a literal quote. */
 export function withQuoted(line: string, delimiter: string, at: number): string {
   const next = line.indexOf(delimiter, at);
   const end = next < 0 ? line.length : next;
@@ -64,8 +65,8 @@ export function withQuoted(line: string, delimiter: string, at: number): string 
 }
 
 /**
- * Writes "" for \" inside the quoted fields of a line: "5\" pipe". In a field that goes on below the line, \" is a
- * quote only before further text: "C:\" is a whole field.
+ * Replaces \" by "" inside the quoted fields of a line: "5\" pipe". In a field that continues on the next line, \" is
+ * an escape only if more text follows it: "C:\" is a complete field.
  */
 export function withoutBackslashes(line: string, delimiter: string): string {
   if (!line.includes('\\"')) return line;

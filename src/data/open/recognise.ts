@@ -18,7 +18,7 @@ const MARKS: readonly (readonly [Wrapping, ...number[]])[] = [
   ['utf-16be', 0xfe, 0xff],
 ];
 
-/** UTF-16 without a mark: the zero bytes of its ASCII characters stand at every other place, and nowhere else. */
+/** Detects UTF-16 without a BOM: ASCII characters give zero bytes at only even, or only odd, offsets. */
 function zeros(text: Buffer): Wrapping | undefined {
   const counts = [0, 0];
   for (let at = text.indexOf(0); at >= 0; at = text.indexOf(0, at + 1)) {
@@ -31,7 +31,7 @@ function zeros(text: Buffer): Wrapping | undefined {
   return odd > 0 ? 'utf-16le' : 'utf-16be';
 }
 
-/** Text with bytes that are not UTF-8, or with lines that a carriage return ends alone. */
+/** True if the text is not valid UTF-8, or has lines that end in a lone CR. */
 function isOdd({ text, whole }: Start): boolean {
   let end = text.length;
   if (!whole) {
@@ -44,7 +44,7 @@ function isOdd({ text, whole }: Start): boolean {
   return cr >= 0 && /\r(?![\r\n])[^]/.test(text.toString('latin1', cr));
 }
 
-/** Weka's format: comments and a name, then the declarations of the columns. */
+/** True for Weka's ARFF format: optional comments, then @relation or @attribute. */
 const looksArff = (text: Buffer) =>
   /^\s*[%@]/.test(text.toString('latin1', 0, 100)) &&
   /^(?:\s*%.*\n|\s*\n)*\s*@(?:relation|attribute)\s/i.test(text.toString('latin1'));
@@ -75,18 +75,15 @@ export function wrappingOf(head: Start, task: ProbeTask): Wrapping | undefined {
   if (marked !== undefined && mark === 0) return marked[0];
   const wide = zeros(text);
   if (wide !== undefined) return wide;
-  // The probe decides how to proceed.
+  // Leave binary data to the probe.
   if (isBinary(text)) return undefined;
   return encoding !== undefined || isOdd(head) ? 'text' : table();
 }
 
-/**
- * Number of lines that are searched for quoted fields with line breaks, as names of columns often have them, and with
- * backslashes before quotes.
- */
+/** Lines scanned for odd quotes: \" escapes, and line breaks inside quoted fields, which headers often have. */
 const LINES = 200;
 
-/** True if quoted fields are written in another way than parsers read them. */
+/** True if quoted fields contain line breaks or \" escapes, which the parsers cannot read. */
 export function hasOddQuotes(head: Head, { known = 0 }: ProbeTask, delimiter: number): boolean {
   if ((known & oddity.unbroken) !== 0) return false;
   const between = String.fromCharCode(delimiter);

@@ -1,5 +1,5 @@
-// The text of a file as parsers read it (lines.ts), whatever its encoding and its oddities: written again, or passed
-// on line by line.
+// Decodes a text file of any encoding and normalizes it for the parsers (lines.ts). The result is written to a new
+// file, or passed to a callback line by line.
 import { attempt } from '../../base/attempt.ts';
 import { limits } from '../../base/limits.ts';
 import { readPieces } from '../parse/stream.ts';
@@ -19,7 +19,7 @@ async function takeText(
   const { name, decoder, notes } = await encodingOf(task);
   const plainer = createPlainer(path, delimiter);
   let lines = 0;
-  /** Decodes strictly: text is never merged into replacement characters. */
+  /** Decodes strictly: invalid bytes are an error, since replacement characters would make different texts equal. */
   const decode = (piece?: Uint8Array) => {
     const decoded = attempt(() => (piece === undefined ? decoder.end() : decoder.decode(piece)));
     if (decoded === undefined) {

@@ -1,5 +1,5 @@
-// Temporary files of this process, for unpacked text and for files that other hosts lend. Their folder is removed
-// when the load ends, and at the latest when the process exits.
+// Temporary files of this process, for unpacked text and for files fetched from other hosts. Their folder is removed
+// when the load ends, or at the latest when the process exits.
 import { rmSync } from 'node:fs';
 import { mkdir, open, rm, type FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -11,7 +11,7 @@ export type ScratchFile = { readonly place: string; readonly file: FileHandle };
 
 const all = { recursive: true, force: true, maxRetries: 3 } as const;
 
-/** `given`: a folder for them, which may not exist yet. Browsers have no temporary folder, so the first file looks for it. */
+/** `given`: the parent folder, created if needed. `tmpdir()` is called lazily, because browsers have none. */
 export function openScratchFiles(given?: string) {
   const files = new Map<string, FileHandle>();
   let folder: Promise<string> | undefined;
@@ -38,7 +38,7 @@ export function openScratchFiles(given?: string) {
         throw temporaryFailure(directory, error);
       }
     },
-    /** Removes a file that `create` has made, and no other; `close` removes the remaining files. */
+    /** Removes a file made by `create`; ignores any other path. */
     async drop(place: string) {
       const file = files.get(place);
       if (file === undefined) return;

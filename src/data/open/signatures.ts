@@ -11,13 +11,13 @@ const pandas = (read: string) =>
   `write its table as Parquet, in Python: pandas.${read}("FILE").to_parquet("data.parquet")`;
 export const spreadsheet = 'open it in a spreadsheet and save it as xlsx or CSV';
 
-/** Files of Stata 8 to 12 begin with their version, 113 to 115, and the order of their bytes. */
+/** Files of Stata 8 to 12 start with a version byte (113 to 115) and a byte-order flag. */
 const stataBegins = [
   '<stata_dta>',
   ...[...'qrs'].flatMap((version) => [`${version}\x01\x01\0`, `${version}\x02\x01\0`]),
 ];
 
-/** Bytes as characters 0 to 255. */
+/** The signatures are Latin-1 strings: one character per byte. */
 const signatures: readonly Signature[] = [
   ['\x1f\x8b', 'gzip'],
   ['\x93NUMPY', 'npy'],
@@ -64,7 +64,7 @@ const signatures: readonly Signature[] = [
 ];
 
 const tar = { what: 'a tar archive', next: 'unpack it: tar xf FILE' };
-/** Versions of pickles, which their second byte tells. */
+/** Pickle protocol versions, stored in the second byte. */
 const PROTOCOLS = [2, 3, 4, 5];
 const pickle = {
   what: 'a Python pickle',

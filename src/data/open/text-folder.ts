@@ -1,4 +1,5 @@
-// Texts with a file each as a table. Their classes are folders, as 20 Newsgroups and scikit-learn's load_files have them:
+// Builds a table from one text file per row. Folders give the classes, as in 20 Newsgroups and scikit-learn's
+// load_files:
 //
 //     news/sport/1.txt    news/money/1    ──>    text,class
 import { limits } from '../../base/limits.ts';
@@ -28,7 +29,7 @@ function kindOf({ path }: NamedFile): 'text' | 'image' | 'other' {
 
 /** Files with a text each. */
 export type TextFiles = {
-  /** Names of the columns behind the text, and the cells that each file has in them. */
+  /** Names of the columns after the text column. Each file has one of its `cells` for each. */
   readonly names: readonly string[];
   readonly files: readonly { readonly path: string; readonly cells: readonly Cell[] }[];
   /** Names of files that are left out. */
@@ -36,9 +37,9 @@ export type TextFiles = {
 };
 
 /**
- * The texts of a folder with their classes, and the names of files that are not texts; undefined for a folder of images or
- * tables. `known`: a model was trained on such texts, and these need no classes. @throws ERR_DATA for a folder that has
- * parts
+ * Lists the text files of a folder with their classes, and the files that are skipped. Returns undefined for a folder
+ * of images or tables. `known`: the texts are for a trained model, so they need no classes.
+ * @throws ERR_DATA for a folder that contains splits, such as train and test
  */
 export async function textsIn(folder: string, known: boolean): Promise<TextFiles | undefined> {
   const all = await namedFiles([folder]);

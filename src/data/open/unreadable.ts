@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { didYouMean } from '../../base/suggest.ts';
 
-/** In a folder with more files the missing name is not compared with the others. */
+/** In a folder with more files than this, no similar name is suggested. */
 const namesMax = 1000;
 
 function namesBeside(path: string): readonly string[] {
@@ -15,7 +15,7 @@ function namesBeside(path: string): readonly string[] {
   }
 }
 
-/** The file and its problem, and advice on the next line. */
+/** The error message: the path and its problem, then advice. */
 export function unreadableText(path: string, error: Error): string {
   if ('code' in error && error.code === 'ENOENT') {
     return `${path}: there is no such file${didYouMean(basename(path), namesBeside(path))}`;

@@ -1,4 +1,4 @@
-// Parses one chunk of text: the kernel's output goes into the task's sink, with the place of the first violation.
+// Parses one chunk of text. Stores the kernel's output in the task's sink, and records the first violation.
 import { assert } from '../../base/assert.ts';
 import { controlCell, type Piece } from '../tasks.ts';
 import { code, type Violation } from './codes.ts';
@@ -19,7 +19,7 @@ import { call, keep, type LoaderThread } from './thread.ts';
 import { runParser } from './lines.ts';
 import { upTo } from '../lists.ts';
 
-/** Dense rows: u8 as long as every value of the data so far is an integer in 0..255. */
+/** Stores dense rows: as u8 while all values so far are integers in 0..255, else as f32. */
 function keepDense({ thread, task }: Lines, rows: number, value: number, dense: Dense) {
   const cells = new Int32Array(task.source.control);
   if (!stateOf(thread).bytesOnly) Atomics.store(cells, controlCell.wide, 1);
@@ -35,7 +35,7 @@ function keepDense({ thread, task }: Lines, rows: number, value: number, dense: 
   return { storage: 'u8' as const, x: keepNumbers(thread, task, value, rows * stride) };
 }
 
-/** Names and groups of the rows, and dates of documents, where they have them. */
+/** Collects the optional per-row fields: names, groups and document dates. */
 function fieldsOf(
   thread: LoaderThread,
   rows: number,
@@ -58,7 +58,7 @@ function fieldsOf(
 
 type Dense = { readonly columns: number; readonly stride: number };
 
-/** Columns of dense rows; undefined for sparse ones and for ratings. */
+/** The layout of dense rows; undefined for sparse rows and for ratings. */
 function denseIn(rules: Rules): Dense | undefined {
   if (rules.kind === 'csv') return { columns: rules.keep, stride: rules.stride };
   return rules.kind === 'table' && rules.stride > 0 ? rules : undefined;
@@ -94,7 +94,7 @@ export function keepBlock(lines: Lines, output: Output, rows: number, entries: n
   return { ...own, rowStart: keep(thread, rowStart, (rows + 1) * 4), ...numbers() };
 }
 
-/** Puts n entries of a matrix whose place was allocated before into the task's sink: counted, or scattered. */
+/** Passes `n` matrix entries to the task's sink, which counts them or writes them to preallocated memory. */
 function placeEntries({ thread, task, done }: Lines, output: Output, n: number): void {
   const { kernels } = thread;
   const { sink } = task;
@@ -126,12 +126,12 @@ function placeEntries({ thread, task, done }: Lines, output: Output, n: number):
   }
 }
 
-/** A violation that TypeScript finds, in the line after the finished lines. */
+/** A violation detected outside a kernel, located on the first unparsed line. */
 export const violationAt = ({ lines }: Progress, own: number, found = ''): Violation => {
   return { code: own, line: lines, column: 1, found, field: 0 };
 };
 
-/** Numbers entries from 1, and adds the half of a symmetric matrix that its file leaves out. Returns their number. */
+/** Makes the indices 1-based, and mirrors the entries of a symmetric matrix. Returns the new number of entries. */
 function complete(
   { kernels, state }: LoaderThread,
   rules: TripleRules,
@@ -149,10 +149,10 @@ function complete(
     : kernels.triples_mirror(rows, mirror, state, target, index, value);
 }
 
-/** Rules whose kernels note cells that are not read literally. */
+/** Kinds of rules whose kernels set `notes` flags for cells that needed interpretation. */
 const noted: readonly Rules['kind'][] = ['libsvm', 'csv', 'text'];
 
-/** Parses lines by their rules. Tables with columns of any kind have another way: table.ts. */
+/** Parses lines by their rules. Tables with mixed column types are parsed in table.ts instead. */
 export function parseLines(lines: Lines, rules: Parameters<typeof runParser>[1]): void {
   const { thread, task, done } = lines;
   const output = runParser(lines, rules);
@@ -167,7 +167,7 @@ export function parseLines(lines: Lines, rules: Parameters<typeof runParser>[1])
     done.dropped += rules.kind === 'text' ? found.unknown : found.dropped;
     if (rules.kind === 'named' && found.dropped > 0) {
       done.broken += found.broken;
-      // A line that cannot be read is worse than one with a gap.
+      // Report an unreadable line in preference to one with a missing cell.
       const isWorse = done.left?.code === code.emptyField && found.left.code !== code.emptyField;
       if (done.left === undefined || isWorse) done.left = violationOf(lines, found.left);
     }

@@ -36,7 +36,7 @@ export const code = {
   other: 103,
 } as const;
 
-/** A violation, before it is put into words. Lines count from the first line of the task's text. */
+/** A parse error as data, without its message. `line` is relative to the first line of the task's text. */
 export type Violation = {
   readonly code: number;
   readonly line: number;
@@ -58,7 +58,7 @@ export type Wording = {
   readonly entries?: number;
   /** Lines of counts: size of the vocabulary. */
   readonly words?: number;
-  /** Documents: the form of the column's other dates, if that is why one is refused. */
+  /** Documents: set if a date is rejected because the column mixes date formats. Names those formats. */
   readonly dates?: string | undefined;
 };
 
@@ -81,7 +81,7 @@ export const manyClasses =
   `there are at most ${limits.classesMax} classes; ` +
   'to predict numbers, train lasso, or boosting with --task regression';
 
-/** Error of a text that is not a label. */
+/** The message for an invalid label. */
 function label(found: string): string {
   if (!found.includes(',')) return 'a label must be a number, alone before the first blank';
   const remedy = 'train a model for each, on files whose label is 1 where a line has it, else 0';
@@ -90,7 +90,7 @@ function label(found: string): string {
 
 const countRule = `a count must be a positive integer, at most ${limits.countMax}`;
 
-/** Error of a text that is not a count. */
+/** The message for an invalid count. */
 function countOf(found: string): string {
   const isShare = /^\+?\d*\.?\d+(e[+-]?\d+)?$/i.test(found) && !Number.isInteger(Number(found));
   if (!isShare) return countRule;
@@ -189,7 +189,7 @@ export function ruleOf(violation: Violation, wording: Wording): string {
   return rules[violation.code]?.(violation, wording) ?? 'unreadable';
 }
 
-/** Text as it may stand in a message: short, printable, quoted. */
+/** Truncates, escapes and quotes a text for a message. */
 export function quoted(text: string): string {
   const short = text.length > 40 ? `${text.slice(0, 40)}…` : text;
   return JSON.stringify(short);

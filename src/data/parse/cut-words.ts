@@ -1,26 +1,26 @@
-// Changes of texts on a loader thread, before the kernels cut them at blanks.
+// Segments text on a loader thread, before the kernels split it at spaces.
 //
-// Scripts without blanks between words (Chinese, Japanese, Thai, Lao, Khmer, Burmese) get blanks in runs of their
-// letters. Runs end at punctuation and at letters of other scripts, so a text has the same words in a file, in a row
-// and in later files. In phrases, the blank between two words that belong together becomes a hyphen.
+// In scripts without spaces (Chinese, Japanese, Thai, Lao, Khmer, Burmese), spaces are inserted between words. Each run
+// of such letters, up to punctuation or another script, is segmented on its own. A text therefore gives the same words
+// in a file, in a single row and in later files. In a phrase, the space between the two words becomes a hyphen.
 import type { Rules } from './rules.ts';
 import type { LoaderThread } from './thread.ts';
 import type { Lines } from './kernel.ts';
 import { WORD } from './word.ts';
 
-/** A note: texts have such runs. */
+/** Flag in `notes`: the text contains a script without spaces. */
 export const CUT = 1 << 20;
 
-/** Runs of up to 1000 letters: the time of a segmenter grows with their square. */
+/** A run of such letters. At most 1000, because the segmenter's time is quadratic in the length. */
 const RUN =
   /[\p{scx=Hani}\p{scx=Hira}\p{scx=Kana}\p{scx=Thai}\p{scx=Laoo}\p{scx=Khmr}\p{scx=Mymr}]{1,1000}/gu;
 const QUOTE = '"';
 
 let segmenter: Intl.Segmenter | undefined;
 
-/** A run with blanks between its words. */
+/** Inserts spaces between the words of a run. */
 function cutRun(run: string): string {
-  // The language is fixed, so that no setting of the machine changes words.
+  // Use a fixed locale, so that the words do not depend on the machine's settings.
   segmenter ??= new Intl.Segmenter('ja', { granularity: 'word' });
   return Array.from(segmenter.segment(run), ({ segment }) => segment).join(' ');
 }
@@ -43,13 +43,13 @@ const cutTextOfFile = (text: string) =>
 
 let lastPairs: { readonly text: string; readonly pairs: ReadonlySet<string> } | undefined;
 
-/** The pairs of a task; all tasks of a load have the same. */
+/** Parses the phrase list. The last result is cached, because all tasks of a load share one list. */
 function pairsOf(text: string): ReadonlySet<string> {
   if (lastPairs?.text !== text) lastPairs = { text, pairs: new Set(text.split('\n')) };
   return lastPairs.pairs;
 }
 
-/** Joins pairs from the left on; a word is in one of them. `phrases`: `a b`, one a line. */
+/** Joins phrases with a hyphen, greedily from the left and without overlap. `phrases`: one `a b` per line. */
 export function joinPhrases(text: string, phrases: string): string {
   const pairs = pairsOf(phrases);
   let [joined, from, before, end] = ['', 0, '', -2];
@@ -91,18 +91,18 @@ function changeFields(
   return cells.join(delimiter);
 }
 
-/** Lead bytes of such letters; the second byte tells those of E0 and E1 from Indic and Vietnamese ones. */
+/** True if these UTF-8 bytes may start a letter of `RUN`. After E0 and E1, `next` excludes Indic and Vietnamese. */
 function isLead(lead: number, next: number): boolean {
   if (lead === 0xe0) return next >= 0xb8 && next <= 0xbb;
   if (lead === 0xe1) return (next >= 0x80 && next <= 0x82) || next === 0x9e || next === 0x9f;
   return (lead >= 0xe3 && lead <= 0xe9) || lead === 0xf0;
 }
 
-/** True if the bytes may have such letters: four at a time, for most texts have none. */
+/** Fast check for letters of `RUN`, four bytes at a time, because most texts have none. */
 function mayHaveRuns({ u32, bytes, scratch }: LoaderThread, begin: number, end: number): boolean {
   for (let word = begin >>> 2; word < Math.ceil(end / 4); word++) {
     const four = u32[word]!;
-    // The three highest bits of a byte are set in leads of three bytes and more.
+    // A lead byte of a sequence of three or more bytes has its top three bits set.
     if ((four & (four << 1) & (four << 2) & 0x80808080) === 0) continue;
     for (let at = word * 4 - scratch; at < word * 4 + 4 - scratch; at++) {
       if (isLead(bytes[at]!, bytes[at + 1]!)) return true;
@@ -111,7 +111,7 @@ function mayHaveRuns({ u32, bytes, scratch }: LoaderThread, begin: number, end: 
   return false;
 }
 
-/** The fields of the lines whose texts are cut; undefined: whole lines. */
+/** The delimiter and the fields to segment; undefined means the whole line. */
 function textFields(
   rules: Rules,
 ): { readonly by: number; readonly fields: readonly number[] } | undefined {
@@ -127,8 +127,8 @@ function cutsTexts(rules: Rules): boolean {
 }
 
 /**
- * The lines with their phrases joined and with blanks between words. Changed lines lie behind the text that was read,
- * and the output of kernels follows.
+ * Joins phrases and segments words. The rewritten lines are placed in scratch after the original text, and the kernel
+ * output goes after them.
  */
 export function withWords(lines: Lines): Lines {
   const { thread, task, begin, end, done } = lines;

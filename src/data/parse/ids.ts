@@ -1,6 +1,6 @@
-// Tables of ids (assembly/parse/ids.ts) on a loader thread. A block's own table lies in scratch; the
-// shared one lies in the arena, grows by doubling, and takes in one block's ids at a time. Its
-// entries come in the order in which blocks are done, so ../load/ids.ts numbers them anew.
+// Id tables (assembly/parse/ids.ts) on a loader thread. Each block has its own table in scratch, which is then merged
+// into the shared table in the arena, one block at a time. The shared table grows by doubling. Its order depends on
+// which blocks finish first, so ../load/ids.ts renumbers the entries.
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
 import type { IdsTask } from '../tasks.ts';
@@ -8,7 +8,7 @@ import type { NamedRules } from './rules.ts';
 import { runKernel, type Lines, type Output } from './kernel.ts';
 import { outputs, type LoaderThread } from './thread.ts';
 
-/** Cells of a table's head; the kernels know those before `room`. */
+/** Word offsets in a table's header. The kernels use only the cells before `room`. */
 export const idsCell = {
   entries: 0,
   mask: 1,
@@ -27,11 +27,11 @@ export const idsCell = {
 } as const;
 const HEAD_BYTES = 64;
 const ENTRY_BYTES = 12;
-/** Slots of a new table, and of a block's table at first. */
+/** Initial capacity: entries of the shared table, and slots of a block's table. */
 const ENTRIES_MIN = 4096;
-/** Texts are copied to pieces of the arena of this size, or of one block's texts. */
+/** Id texts are stored in arena allocations of this size, or larger if one block needs more. */
 const TEXT_BYTES = 1 << 20;
-/** Texts are compared 16 bytes at a time. */
+/** Padding after the texts, which are compared 16 bytes at a time. */
 const SLACK = 16;
 
 function open({ arena, u32 }: LoaderThread): number {
@@ -40,7 +40,7 @@ function open({ arena, u32 }: LoaderThread): number {
   return table;
 }
 
-/** Slots for so many entries: twice as many at least, a power of two. */
+/** Hash slots for this many entries: the smallest power of two that is at least twice as large. */
 const slotsFor = (entries: number) => 2 ** Math.ceil(Math.log2(2 * entries));
 
 /** Makes room for `count` entries more, and for `bytes` of their texts. */
@@ -82,7 +82,7 @@ function locked(thread: LoaderThread, table: number, section: () => void): void 
   }
 }
 
-/** Replaces n numbers of a block's table by numbers of the shared table, in place. */
+/** Merges a block's table into the shared table, and remaps the `n` entry numbers at `at` in place. */
 function merge(
   thread: LoaderThread,
   { block, table }: { readonly block: number; readonly table: number },
@@ -100,12 +100,12 @@ function merge(
   kernels.i32_remap(n, numbers, at, at);
 }
 
-/** The kernel of ratings with any ids. */
+/** Parses ratings with arbitrary ids. */
 export function runNamed(lines: Lines, rules: NamedRules): Output | undefined {
   const { thread, task, begin, end } = lines;
   const { kernels, u32 } = thread;
   const place = outputs(thread);
-  // A row is 4 bytes at least, and all but the last lie inside the chunk.
+  // A row takes at least 4 bytes, and only the last row can extend past the chunk.
   const rowsMax = Math.min(((end - begin) >> 2) + 1, (task.source.chunkBytes >> 2) + 2);
   const [target, index, value] = [place(rowsMax * 4), place(rowsMax * 4), place(rowsMax * 4)];
   const numbers = place(rowsMax * 4);
@@ -126,7 +126,7 @@ export function runNamed(lines: Lines, rules: NamedRules): Output | undefined {
     () => merge(thread, { block: users, table: rules.users }, { n, at: target, numbers }),
     () => merge(thread, { block: items, table: rules.items }, { n, at: index, numbers }),
   ];
-  // Half of the threads begin with the items, so that fewer wait.
+  // Half of the threads merge the items first, to reduce lock contention.
   for (const each of thread.number % 2 === 0 ? merges : merges.reverse()) each();
   return { target, index, value, times };
 }

@@ -1,5 +1,5 @@
-// Steps (../tasks.ts) on a loader thread, and the numbers of rows in the load's file: these are written when they are
-// parsed, and brought into scratch for each step.
+// Runs steps (../tasks.ts) on a loader thread, and handles values that are in the spill file. These are written to the
+// file when parsed, and read into scratch for each step.
 import { assert } from '../../base/assert.ts';
 import { withSpill, type Extent, type OpenSpill } from '../spill/file.ts';
 import { byteOf, isInFile, takePlace, type SpillFile } from '../spill/places.ts';
@@ -8,7 +8,7 @@ import { keep, call, type LoaderThread } from './thread.ts';
 import type { NamedArguments } from '../../memory/signatures.ts';
 import { isCancelled } from './stream.ts';
 
-/** True if this is one of the chunks whose rows stay in memory. */
+/** True if this chunk stays in memory. Selects an evenly spread `share` of the chunks. */
 const isKept = (chunk: number, share: number): boolean =>
   Math.floor((chunk + 1) * share) > Math.floor(chunk * share);
 
@@ -23,7 +23,7 @@ export function putNumbers(
   );
 }
 
-/** Copies numbers out of scratch to where the load keeps them; returns their place. */
+/** Copies values from scratch to the arena or the spill file, and returns their new place. */
 export function keepNumbers(
   thread: LoaderThread,
   { spill, chunk }: Pick<ParseTask, 'spill' | 'chunk'>,
@@ -36,7 +36,7 @@ export function keepNumbers(
   return to;
 }
 
-/** Fields of a step that may be places in the file, with their bytes. `to` is written alone. */
+/** The fields of a step that may point into the spill file, with their sizes in bytes. `to` is write-only. */
 function extentsOf({ arena }: LoaderThread, step: Step): Readonly<Record<string, number>> {
   const { op } = step;
   if ('n' in step && 'x' in step) return { x: step.n * 4 };
@@ -52,7 +52,7 @@ function extentsOf({ arena }: LoaderThread, step: Step): Readonly<Record<string,
   return op === 'bag_rows' ? { index: bytes, count: bytes } : { index: bytes, value: bytes };
 }
 
-/** Steps that change no numbers: these need not be written back. */
+/** Read-only steps, whose values need not be written back. */
 const readers = new Set<Step['op']>(['i32_total', 'i32_count', 'i32_find', 'word_documents']);
 
 /** Does a step whose numbers are in memory; returns its answer, if it has one. */
@@ -61,7 +61,7 @@ const run = (thread: LoaderThread, step: Step): number =>
     ? addColumns(thread, step)
     : call(thread, step.op as 'i32_fill', step as NamedArguments<'i32_fill'>);
 
-/** Does a step with its numbers in scratch, as far as they lie in the file. */
+/** Runs a step, staging any values from the spill file in scratch. */
 function runInFile(thread: LoaderThread, spill: SpillFile, step: Step): number {
   if (step.op === 'sums') {
     return withSpill(thread.arena, { ...spill, mode: 'read' }, (file) =>
@@ -90,7 +90,7 @@ function runInFile(thread: LoaderThread, spill: SpillFile, step: Step): number {
   });
 }
 
-/** Sums of columns, block by block. `file`: has the numbers that are not in memory. */
+/** Sums each column over the blocks. `file` holds the blocks that are not in memory. */
 export function addColumns(
   { kernels, text }: LoaderThread,
   { blocks, stride, bytes, sums }: Extract<Step, { readonly op: 'sums' }>,

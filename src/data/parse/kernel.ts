@@ -1,5 +1,5 @@
-// Runs a parse kernel on some lines, and puts its findings in terms of the file: the place of a violation, and the
-// texts of labels.
+// Runs a parse kernel on a range of lines, and decodes its results: the line and column of a violation, and the label
+// texts.
 import { limits } from '../../base/limits.ts';
 import { assert } from '../../base/assert.ts';
 import { code, type Violation } from './codes.ts';
@@ -11,12 +11,12 @@ import { denseBlock } from '../dataset.ts';
 import { readAddress } from '../../memory/address.ts';
 import { readerArguments } from '../../memory/reader-arguments.ts';
 
-/** The result of a parse task while it is made. */
+/** The mutable result of a parse task in progress. */
 export type Progress = { -readonly [Field in keyof ParseResult]: ParseResult[Field] } & {
   pieces: Piece[];
-  /** Row of the last entry, where these are in order. */
+  /** Row of the latest entry, used to check that rows ascend. */
   last: number;
-  /** For a table whose columns are judged. */
+  /** Column statistics, when a table is being profiled. */
   profile?: Profile;
 };
 
@@ -31,7 +31,7 @@ export type Lines = {
 
 const LINE_FEED = 10;
 
-/** Findings of the last kernel (assembly/parse/codes.ts). Some places mean another thing for each kernel. */
+/** Reads the state that the last kernel left (assembly/parse/codes.ts). Some offsets differ in meaning by kernel. */
 export function stateOf({ arena, state }: LoaderThread) {
   const i32 = (at: number) => arena.i32[(state + at) / 4]!;
   const [minimum = 0, maximum = 0] = arena.f32.subarray(state / 4 + 14);
@@ -45,7 +45,7 @@ export function stateOf({ arena, state }: LoaderThread) {
     field: i32(32),
     broken: i32(36),
     bytesOnly: i32(44) !== 0,
-    /** Tokens of words that the vocabulary lacks. */
+    /** Number of out-of-vocabulary tokens. */
     unknown: i32(72),
     notes: i32(80),
     /** The first line that was left out. */
@@ -62,8 +62,8 @@ type Given<K extends KernelName> = Record<
 >;
 
 /**
- * Runs a kernel on the lines. Returns its findings, or undefined after a violation, which the progress has then.
- * `takesLabels`: false for a kernel that is to leave the table of labels alone.
+ * Runs a kernel on the lines and returns its state. On a violation, stores it in `lines.done` and returns undefined.
+ * `takesLabels`: false if the kernel must not fill the label table.
  */
 export function runKernel<K extends keyof typeof readerArguments>(
   lines: Lines,
@@ -98,7 +98,7 @@ export function runKernel<K extends keyof typeof readerArguments>(
   return undefined;
 }
 
-/** Counts the lines and the rows that a kernel has read. */
+/** Adds the lines and rows that a kernel has read to the task's totals. */
 export function advance({ done }: Lines, { lines, rows }: Record<'lines' | 'rows', number>): void {
   done.lines += lines;
   done.rows += rows;
@@ -127,7 +127,7 @@ function foundAt({ thread: { bytes, scratch }, task: { rules } }: Lines, at: num
   return line.split(delimiter, 1)[0]?.trim() || line.slice(0, 1);
 }
 
-/** The violation whose place the last kernel has noted; its line counts from the first of the lines. */
+/** Builds a violation at the position that the last kernel recorded. `own.line` is relative to `lines`. */
 export function violationOf(lines: Lines, own: Pick<Violation, 'code' | 'line'>): Violation {
   const { at, field } = stateOf(lines.thread);
   const line = lines.done.lines + own.line;
@@ -151,11 +151,11 @@ export function readLabels(lines: Lines): Labels {
   return { texts: texts.join('\n'), places };
 }
 
-/** Places of a kernel's output, in scratch. */
+/** Addresses of a kernel's output in scratch. */
 export type Output = Record<'target' | 'value', number> & {
   readonly rowStart?: number;
   readonly index?: number;
-  /** Documents of fields: rows × f32, rows × 2 u32. */
+  /** Documents from a table: dates (rows × f32) and names (rows × 2 u32). */
   readonly dates?: number;
   readonly names?: number;
   /** Samples: the names of their groups, rows × 2 u32. */
@@ -164,7 +164,7 @@ export type Output = Record<'target' | 'value', number> & {
   readonly times?: number;
 };
 
-/** Places for sparse rows. */
+/** Allocates the output arrays for sparse rows. */
 export const sparseRows = (
   place: (bytes: number) => number,
   rowsMax: number,

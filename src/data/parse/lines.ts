@@ -1,5 +1,5 @@
-// Parsers of lines: each calls its kernel with scratch for the largest output of a chunk, and returns the places of the
-// output; undefined after a violation.
+// One parser per line format. Each reserves scratch for the worst-case output of a chunk and calls its kernel. It
+// returns the addresses of the output, or undefined after a violation.
 import { limits } from '../../base/limits.ts';
 import { runKernel, sparseRows, type Lines, type Output } from './kernel.ts';
 import type { BagRules, CsvRules, LibsvmRules, Rules, TripleRules } from './rules.ts';
@@ -10,7 +10,7 @@ import { runText } from './text.ts';
 
 const { columnsMax: indexMax, countMax } = limits;
 
-/** In the order of the kernels' `labelling`, `numeric` and `head`. */
+/** The index in each list is the value of the kernel argument `labelling`, `numeric` or `head`. */
 const LABELLINGS: readonly Labelling[] = ['class', 'number', 'none'];
 const TARGETS = ['texts', 'numbers', 'number-texts'];
 const HEADS = ['none', 'label', 'terms'];
@@ -18,7 +18,7 @@ const HEADS = ['none', 'label', 'terms'];
 function runLibsvm(lines: Lines, rules: LibsvmRules) {
   const bytes = lines.end - lines.begin;
   const place = outputs(lines.thread);
-  // A row is a digit and a line feed at least, and all but the last lie inside the chunk.
+  // A row takes at least a digit and a line feed, and only the last row can extend past the chunk.
   const rowsMax = Math.min(bytes >> 1, (lines.task.source.chunkBytes >> 1) + 1);
   const rows = sparseRows(place, rowsMax, bytes >> 2);
   const groups = rules.queries ? place(rowsMax * 8) : 0;
@@ -71,7 +71,7 @@ function runTriples(lines: Lines, rules: TripleRules) {
 
 function runBags(lines: Lines, rules: BagRules) {
   const bytes = lines.end - lines.begin;
-  // A row is a line feed at least, and all but the last lie inside the chunk.
+  // A row takes at least a line feed, and only the last row can extend past the chunk.
   const rowsMax = Math.min(bytes, lines.task.source.chunkBytes + 1);
   const rows = sparseRows(outputs(lines.thread), rowsMax, bytes >> 2);
   const own = { head: HEADS.indexOf(rules.head), indexMax, countMax };

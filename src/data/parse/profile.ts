@@ -1,5 +1,5 @@
-// Reads the lines of a table for the facts of its columns. Those of a task's texts add up, so that a wide table has
-// few answers: its records are larger than the cells of a few rows.
+// Profiles the columns of a table. Each task merges the facts of all its chunks into one result. This matters for wide
+// tables, where the per-column records are larger than the cells of a few rows.
 import { joined } from '../../base/joined.ts';
 import { addRecords, FACTS_BYTES, openRecords, word } from '../table/facts.ts';
 import type { ChunkProfile, Piece } from '../tasks.ts';
@@ -7,18 +7,18 @@ import { emptyPiece, textAt, advance, runKernel, type Lines } from './kernel.ts'
 import type { ProfileRules } from './rules.ts';
 import { outputs, type LoaderThread } from './thread.ts';
 
-/** Sizes of assembly/parse/profile.ts. */
+/** These sizes must match assembly/parse/profile.ts. */
 const TEXTS_BYTES = 64 + 65_536 * 4;
 const TEXT_BYTES = 32;
 const TEXTS_MAX = 32_768;
-/** Number of the commonest texts that are reported for a column with too many. */
+/** A column with too many distinct texts reports only this many, the most frequent. */
 const TEXTS_TOLD = 4;
 const QUOTE = 34;
-/** Least number of tasks for a file with enough text, to keep all threads busy. */
+/** Minimum number of tasks for a large enough file, to keep all threads busy. */
 const TASKS_MIN = 8;
-/** A further task must read at least this many bytes of text for each byte of its answer. */
+/** Beyond that minimum, a task must read this many bytes of text per byte of its result. */
 const TEXT_TIMES = 8;
-/** Most bytes of all answers together. */
+/** Maximum total size of all results. */
 const ANSWERS_BYTES = 256 * 2 ** 20;
 
 /** The facts of a task so far. */
@@ -26,14 +26,14 @@ export type Profile = Pick<ChunkProfile, 'facts' | 'odds'> & {
   readonly told: Pick<ChunkProfile, 'texts' | 'places'>[];
 };
 
-/** Number of chunks that each task of a file reads: more where the columns are many, and their facts large. */
+/** Number of chunks per task. Wide tables get more, because each task's result is large. */
 export function chunksTogether(bytes: number, chunkBytes: number, fields: number): number {
   const facts = fields * FACTS_BYTES;
   const tasks = Math.min(ANSWERS_BYTES, bytes / TEXT_TIMES) / facts;
   return Math.ceil(bytes / chunkBytes / Math.max(TASKS_MIN, tasks));
 }
 
-/** The texts of a profile that are reported: some of a column with too many, none of dates. */
+/** The distinct texts to report, with counts. Date columns report none, high-cardinality columns only a few. */
 function textsOf(
   thread: LoaderThread,
   facts: number,
@@ -67,7 +67,7 @@ function textsOf(
   return { texts: words.join('\n'), places };
 }
 
-/** Notes the first text of each column that is no number, where `odds` has none yet. */
+/** Records the first non-numeric text of each column in `odds`, unless it already has one. */
 function findOdds(
   { thread, done }: Lines,
   rules: ProfileRules,
@@ -86,7 +86,7 @@ function findOdds(
   }
 }
 
-/** A copy that threads pass on without another one. */
+/** Copies bytes to shared memory, so that posting them to another thread does not copy them again. */
 function shared(bytes: Uint8Array): Uint8Array {
   const copy = new Uint8Array(new SharedArrayBuffer(bytes.length));
   copy.set(bytes);

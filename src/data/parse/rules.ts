@@ -9,7 +9,7 @@ export type LibsvmRules = {
   readonly labels: Labelling;
   /** Lines without a label are samples too. */
   readonly bare: boolean;
-  /** The groups of `qid:` entries are kept. */
+  /** Keep the `qid:` entries as ranking groups. */
   readonly queries: boolean;
 };
 export type CsvRules = {
@@ -19,16 +19,16 @@ export type CsvRules = {
   readonly labelColumn: number;
   readonly keep: number;
   readonly stride: number;
-  /** Targets are label numbers, f32 labels, or label numbers of texts that are decimal numbers. */
+  /** Labels are texts (stored as indices), numbers (stored as f32), or numeric texts (stored as indices). */
   readonly targets: 'texts' | 'numbers' | 'number-texts';
   /** Largest number of rows: the one in the file's size line, or Infinity. */
   readonly promised: number;
 };
 export type TripleRules = {
   readonly kind: 'triples';
-  /** Matrix Market: blanks only, nothing behind the value. */
+  /** Matrix Market: only whitespace separates fields, and nothing may follow the value. */
   readonly strict: boolean;
-  /** The separator besides blanks, which separate alone or stand around it; a comma when absent. */
+  /** The separator; default: a comma. Whitespace is always accepted, alone or around the separator. */
   readonly separator?: 'blanks' | '::';
   readonly fields: 2 | 3;
   readonly least: number;
@@ -36,13 +36,13 @@ export type TripleRules = {
   readonly itemMax: number;
   /** Largest number of entries: the one in the file's size line, or Infinity. */
   readonly promised: number;
-  /** Values are labels: their numbers are kept. */
+  /** The values are labels, stored as indices into the label table. */
   readonly labels: boolean;
   /** Values are positive integers, kept as i32. */
   readonly counts?: boolean;
-  /** Rows ascend, none is below this one; in any order when absent. */
+  /** If set, rows must ascend, starting at this row or above. Otherwise any order is allowed. */
   readonly ordered?: number;
-  /** Each entry off the diagonal stands for the mirrored one too, with its value times this. */
+  /** Symmetric matrix: each off-diagonal entry also gives its mirror image, with the value times this sign. */
   readonly mirror?: 1 | -1;
   /** Numbers to add to the rows and columns of the file. */
   readonly shift?: Shift;
@@ -58,28 +58,28 @@ export type NamedRules = Pick<RatingsShape, keyof LineForm> & {
   readonly timeField: number;
   /** Lines that cannot be read are left out and counted. */
   readonly lenient: boolean;
-  /** A table of texts that stand for a rating or for none (table_know), or 0. */
+  /** Address of a table of texts that mean a rating or "not rated" (table_know), or 0. */
   readonly marks: number;
   /** Addresses of the tables that number the ids: parse/ids.ts. */
   readonly users: number;
   readonly items: number;
 };
 export type BagRules = BagShape & {
-  /** Words as they stand in the file. */
+  /** Smallest and largest word index, as numbered in the file. */
   readonly least: number;
   readonly wordMax: number;
 };
-/** A document a line, or a field of it; `table` is the address of the words. */
+/** One document per line, or per text field of a line. `table`: address of the word table. */
 export type TextRules = {
   readonly kind: 'text';
   readonly table: number;
-  /** Words of scripts without blanks are found (cut-words.ts): older models took runs for words. */
+  /** Segment scripts without spaces (cut-words.ts). False for older models, which treat a run as one word. */
   readonly cut: boolean;
-  /** Pairs of words that are one, `a b`, a line each: phrases.ts. */
+  /** Word pairs to join into one word, one `a b` per line: see phrases.ts. */
   readonly phrases?: string;
   readonly fields?: TextFields;
 };
-/** Numbers of the fields of a line; −1 if a line has none. */
+/** Indices of a line's fields; −1 for an absent field. */
 export type TextFields = {
   readonly delimiter: number;
   readonly columns: number;
@@ -89,9 +89,9 @@ export type TextFields = {
   readonly nameField: number;
   /** Forms that a date may have: bits of assembly/parse/dates.ts. */
   readonly forms: number;
-  /** The other fields are counts, a word each. */
+  /** The other fields are word counts, one column per word. */
   readonly counts?: true;
-  /** Bits of `lenient` in assembly/parse/text.ts: dates and labels that count as missing where they are none. */
+  /** Bits of `lenient` in assembly/parse/text.ts: whether invalid dates and labels count as missing. */
   readonly lenient: number;
 };
 /** The form of a table's lines. */
@@ -102,34 +102,34 @@ export type ProfileRules = LineForm & {
   readonly kind: 'profile';
   /** Columns whose numbers are also counted as texts. */
   readonly asTexts: readonly number[];
-  /** Distinct texts of a column that are kept of a chunk. */
+  /** Maximum number of distinct texts kept per column and chunk. */
   readonly distinctMax: number;
   /** A table of texts that mark a missing cell (table_know), or 0. */
   readonly missing: number;
 };
-/** The words of one column of a table, entered into a table of words and counted. */
+/** Rules for counting the words of one column into a word table. */
 export type WordsRules = LineForm & {
   readonly kind: 'words';
   readonly field: number;
   readonly table: number;
 };
-/** Rows of a table by a plan: addresses in this host's memory. */
+/** Rules for converting the rows of a table by a plan. Addresses are in this host's memory. */
 export type TableRules = LineForm & {
   readonly kind: 'table';
-  /** The fields of the plan, one for each, and further ones. */
+  /** Number of records in the plan: one per field, plus any extra ones. */
   readonly records: number;
   readonly plan: number;
   readonly known: number;
-  /** Columns of the data; 0 stride: sparse rows. */
+  /** Number of output columns, and their stride. A stride of 0 means sparse rows. */
   readonly columns: number;
   readonly stride: number;
   /** Rows without a label are left out. */
   readonly labelled: boolean;
   /** Rows with missing cells are filled in later, left out, or refused. */
   readonly gaps: 'fill' | 'drop' | 'refuse';
-  /** Fields that are texts whose scripts may have no blanks between words: cut-words.ts. */
+  /** Text fields to segment, because their script may lack spaces: see cut-words.ts. */
   readonly cut: readonly number[];
-  /** True if a column is kept as the names of the rows, and as their groups. */
+  /** Whether a column is kept as row ids, and whether one is kept as ranking groups. */
   readonly ids: boolean;
   readonly groups: boolean;
 };

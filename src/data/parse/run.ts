@@ -60,7 +60,7 @@ function parse(thread: LoaderThread, task: ParseTask): ParseResult {
   return profile === undefined ? result : { ...result, pieces: [profilePiece(profile, done.rows)] };
 }
 
-/** Rows of an idx file, padded with zeros. */
+/** Reads rows of an idx file into the arena, zero-padded to `stride`. Returns their address, or 0 on a short read. */
 function images(thread: LoaderThread, task: ImagesTask): number {
   const { source, floats, rowBytes, stride, firstRow, rows } = task;
   const { arena, kernels, bytes, scratch, text } = thread;
@@ -68,7 +68,7 @@ function images(thread: LoaderThread, task: ImagesTask): number {
   const from = source.dataAt + firstRow * rowBytes;
   const got = withBytes(source.path, ({ copy }) => copy(bytes.subarray(at, at + length), from));
   if (got < length) return 0;
-  // Numbers of idx files begin with their highest byte.
+  // idx files are big-endian.
   if (floats) bytes.subarray(at, at + length).swap32();
   const x = arena.allocate(rows * stride);
   kernels.u8_rows_pad(rows, rowBytes, stride, text, x);
@@ -76,7 +76,7 @@ function images(thread: LoaderThread, task: ImagesTask): number {
   return x;
 }
 
-/** Cuts rows into blocks of about the same number of entries; counts become cursors. */
+/** Splits rows into blocks with similar numbers of entries, and turns the row counts into write cursors. */
 function cutRows(thread: LoaderThread, task: RowsTask) {
   const { kernels, arena } = thread;
   const blocks = [];
@@ -118,7 +118,7 @@ function pathOf(task: LoaderTask): string {
   return 'source' in task ? task.source.path : 'path' in task ? task.path : 'memory';
 }
 
-/** Runs a task. Errors from outside are returned as answers, because errors lose their code between threads. */
+/** Runs a task. Errors are returned as results, because a thrown error loses its code between threads. */
 export async function runLoaderTask(thread: LoaderThread, task: LoaderTask): Promise<LoaderResult> {
   try {
     return await (runs[task.kind] as Run<LoaderTask>)(thread, task);

@@ -7,13 +7,13 @@ import { keepBlock } from './chunk.ts';
 import { textAt, advance, runKernel, type Lines } from './kernel.ts';
 import { outputs, type LoaderThread } from './thread.ts';
 
-/** Size of assembly/parse/table.ts. */
+/** Must match assembly/parse/table.ts. */
 const TALLY_BYTES = 96;
 
 /** In the order of the kernel's `gaps`. */
 const GAPS = ['fill', 'drop', 'refuse'];
 
-/** Notes of the kernel for each record of the plan. lines: number of lines before the chunk's first. */
+/** Reads the kernel's tallies for each record of the plan. `lines`: number of lines before the chunk. */
 function talliesAt(thread: LoaderThread, at: number, records: number, lines: number): Tallies {
   const { arena, u32 } = thread;
   const numbers = new Float64Array(4 * records);
@@ -33,16 +33,16 @@ function talliesAt(thread: LoaderThread, at: number, records: number, lines: num
   return { numbers, unread };
 }
 
-/** True if the column has a number, or a text in place of one. */
+/** True if any column has a number, or a text that could not be read as one. */
 const hasCells = ({ numbers, unread }: Tallies): boolean =>
   unread.length > 0 || numbers.some((value, i) => i % 4 === 1 && value !== 0);
 
-/** Places for the output of `table_encode` on so many bytes of text. */
+/** Allocates the output of `table_encode` for `bytes` of text. */
 function roomFor(thread: LoaderThread, rules: TableRules, bytes: number) {
   const { fields, records, stride } = rules;
   const place = outputs(thread);
   const sparse = stride === 0;
-  // A row has a delimiter for each column. Rows that lack their last cells are shorter, and need further blocks.
+  // Assume one delimiter per column. Shorter rows, which lack trailing cells, overflow into further blocks.
   const rowsMax = Math.floor(bytes / Math.max(fields, 2)) + 2;
   const entriesMax = sparse ? bytes + 4 * records : 2 ** 31 - 1;
   return {
@@ -57,7 +57,7 @@ function roomFor(thread: LoaderThread, rules: TableRules, bytes: number) {
   };
 }
 
-/** Encodes the lines, in blocks of as many as there is room for. */
+/** Encodes the lines, starting a new block whenever the output buffer is full. */
 export function encodeLines(all: Lines, rules: TableRules): void {
   const { thread, end, done } = all;
   const own = { columns: rules.fields, table: rules.known, gaps: GAPS.indexOf(rules.gaps) };
@@ -90,7 +90,7 @@ export function countWords(lines: Lines, rules: WordsRules): void {
   if (found !== undefined) advance(lines, found);
 }
 
-/** Puts the texts that a plan knows into a table in the arena. */
+/** Builds a hash table in the arena of the texts that a plan knows. */
 export function openKnown(thread: LoaderThread, task: KnownTask): number {
   const { arena, kernels, u32 } = thread;
   const { records, to, values } = task;

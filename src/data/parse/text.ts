@@ -7,13 +7,13 @@ import { sparseRows, runKernel, type Lines, type Output } from './kernel.ts';
 import { outputs, type LoaderThread } from './thread.ts';
 
 const { countMax, lineBytesMax } = limits;
-/** Bytes of a word on average, more than in any language that separates its words. */
+/** Bytes reserved per word: more than the average word length of any language that separates its words. */
 const WORD_BYTES = 16;
 const HEADER_BYTES = 64;
 const LETTERS = 0x20000;
 /**
- * A document of n bytes has at most n / 5 distinct words, and besides at most this many short words: words of three
- * letters, and single characters of three bytes.
+ * A document of n bytes has at most n / 5 distinct words, plus at most this many short ones: three-letter words, and
+ * single three-byte characters.
  */
 const SHORT_WORDS = 1 << 17;
 
@@ -82,7 +82,7 @@ function whereOf({ u32, number }: LoaderThread, table: number): number {
 const entriesFor = (bytes: number, chunkBytes: number) =>
   Math.min((bytes >> 1) + 1, (chunkBytes >> 1) + Math.ceil(lineBytesMax / 5) + SHORT_WORDS);
 
-/** The kernel of lines that are documents, or have fields for them. */
+/** Parses documents: whole lines, or lines with a text field. */
 export function runText(lines: Lines, { table, fields }: TextRules): Output | undefined {
   const { thread, task, begin, end } = lines;
   const { chunkBytes } = task.source;

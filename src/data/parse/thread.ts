@@ -17,7 +17,7 @@ export type LoaderData = {
   readonly module: WebAssembly.Module;
   readonly layout: Layout;
   readonly threads: number;
-  /** One i32: slots claimed so far. */
+  /** One i32: the number of scratch slots claimed so far. */
   readonly claimed: SharedArrayBuffer;
 };
 
@@ -46,7 +46,7 @@ export function openLoader(data: LoaderData, meter?: Meter): LoaderThread {
   return loaderOn(ground, slot);
 }
 
-/** Loader `number` among the pool's threads, from 0, in scratch that no other thread uses while a pool is open. */
+/** Creates loader `number` (0-based) of the pool. No other thread uses its scratch while the pool is open. */
 export function loaderOn({ memory, module, layout, meter }: Ground, number: number) {
   const scratch = scratchAt(layout, number);
   return {
@@ -54,7 +54,7 @@ export function loaderOn({ memory, module, layout, meter }: Ground, number: numb
     arena: openArena(memory, layout),
     kernels: instantiate(module, memory, meter?.kernels),
     u32: new Uint32Array(memory.buffer),
-    /** The scratch as bytes; addresses minus `scratch`. */
+    /** The scratch as a Buffer; index it with an address minus `scratch`. */
     bytes: Buffer.from(memory.buffer, scratch, limits.scratchBytes),
     scratch,
     state: scratch,
@@ -75,7 +75,7 @@ export function keep(thread: LoaderThread, from: number, bytes: number): number 
   return to;
 }
 
-/** Hands out the output part of the scratch, piece by piece. */
+/** Returns a bump allocator for the output part of the scratch. */
 export function outputs(thread: LoaderThread): (bytes: number) => number {
   let at = thread.textEnd;
   return (bytes) => {

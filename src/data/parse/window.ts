@@ -13,15 +13,15 @@ const LINE_FEED = 10;
 /** The end of a chunk's last line is searched in pieces of this size. */
 const REST_BYTES = 32 * 1024;
 
-/** Start of the line that the byte before `end` is in. */
+/** Start of the line that contains the byte before `end`. */
 function lastLine(bytes: Buffer, begin: number, end: number): number {
   const feed = end - 2 < begin ? -1 : bytes.lastIndexOf(LINE_FEED, end - 2);
   return Math.max(feed + 1, begin);
 }
 
 /**
- * Reads chunk `chunk` of a text. Returns its whole lines [begin, end), addresses in the shared memory, if any begin in
- * it. `tooLong` means that the line behind them exceeds the limit.
+ * Reads chunk number `chunk`. Returns the address range [begin, end) of its whole lines, or undefined if no line starts
+ * in it. `tooLong`: the line after that range exceeds the length limit.
  */
 export function readChunk(thread: LoaderThread, file: Bytes, source: Source, chunk: number) {
   const { bytes, scratch } = thread;
@@ -39,7 +39,7 @@ export function readChunk(thread: LoaderThread, file: Bytes, source: Source, chu
   }
   if (begin >= end) return undefined;
   const last = lastLine(bytes, begin, end);
-  // The rest of the last line lies in the chunks behind.
+  // Read on into the following chunks, to the end of the last line.
   while (bytes[end - 1] !== LINE_FEED && end - last <= limits.lineBytesMax) {
     const got = file.copy(bytes.subarray(end, end + REST_BYTES), from + (end - base));
     const feed = bytes.subarray(0, end + got).indexOf(LINE_FEED, end);

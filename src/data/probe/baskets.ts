@@ -1,4 +1,4 @@
-// Purchases with several items each, and the layer (layout.ts) that makes pairs of them.
+// Detects purchases with several items each (baskets), and builds the layer (layout.ts) that makes user-item pairs.
 //
 //   pot,seeds,spade         a line has the items      order,items
 //   whisk,ladle                                       17,"pot, seeds, spade"       a cell has them
@@ -13,23 +13,23 @@ import type { Layer } from './layout.ts';
 
 /** Lines or cells with the items of a purchase. */
 type Baskets = {
-  /** Column that says who buys; −1: somebody else buys in each line. */
+  /** Column that identifies the buyer; −1 if each line is a different buyer. */
   readonly id: number;
-  /** Columns with items. */
+  /** The item columns: [from, to). */
   readonly from: number;
   readonly to: number;
-  /** Text between the items of a cell. */
+  /** Separator between the items in a cell. */
   readonly between?: string;
   readonly firstLine: number;
 };
 
 const delimiters = [',', ';', '\t', '|', ' '];
 const betweenItems = [',', ';', '|', '/', ' + ', ' & '];
-/** Largest share of lines with the same number of cells: lines of ratings nearly all have as many. */
+/** Baskets are ragged: at most this share of lines has the same number of cells. In ratings nearly all lines do. */
 const evenMax = 0.6;
-/** Least share of repeated items that stand in different columns: in a table, a value keeps to its column. */
+/** Minimum share of repeated items that occur in more than one column. In a table, a value stays in its column. */
 const wanderMin = 0.3;
-/** Least share of cells with several items, and least share of items that also stand in another cell. */
+/** Minimum share of cells with several items, and of items that also occur in another cell. */
 const sharedMin = 0.5;
 
 const withoutEnd = (cells: readonly string[]) =>
@@ -42,7 +42,7 @@ function areNumbered(cells: readonly string[]): boolean {
   return stems.length > 1 && new Set(stems).size === 1;
 }
 
-/** The columns of each text that occurs several times. */
+/** For each repeated text, the set of columns it occurs in. */
 function placesOf(rows: Rows): readonly ReadonlySet<number>[] {
   const cells = rows.flatMap((row) => [...row.entries()]);
   const places = [...groupsOf(cells, ([, text]) => text).values()].filter(
@@ -51,7 +51,7 @@ function placesOf(rows: Rows): readonly ReadonlySet<number>[] {
   return places.map((all) => new Set(all.map(([at]) => at)));
 }
 
-/** First column with items: the number of items, or an id of the basket, may stand before them. */
+/** Finds the first item column. An item count or a basket id may precede it. */
 function beginOf(rows: Rows): Pick<Baskets, 'id' | 'from'> {
   if (rows.every(([count, ...items]) => Number(count) === items.length)) return { id: -1, from: 1 };
   const first = rows.map(([cell = '']) => cell);
@@ -105,15 +105,15 @@ function cellBaskets({ names, rows, first, columns }: Dialect): Baskets | undefi
   const [person] = candidates('user', names).best;
   const id = person ?? others.find((column) => areDistinct(cellsOf(column))) ?? -1;
   const place = { from: list.column, to: list.column + 1, between: list.between };
-  // `items` above a single column may have been taken for a row.
+  // A header `items` above a single column may have been mistaken for a row.
   const isName = names.length === 0 && candidates('item', rows[0] ?? []).best.includes(list.column);
   return { id, ...place, firstLine: first.number + (isName ? 1 : 0) };
 }
 
-/** The quantity before or behind an item: 2x tea · 2 × tea · tea x2 · tea (2) */
+/** The quantity before or after an item: 2x tea · 2 × tea · tea x2 · tea (2) */
 const QUANTITY = /^(\d{1,2}) ?(?:x |[×*] ?)(?=\p{L})|(?: [x×*] ?| \()(\d{1,2})\)?$/iu;
 
-/** A line for each item, or two lines for 2x tea. */
+/** The layer that writes one user-item line per unit bought: two lines for "2x tea". */
 function unpack({ id, from, to, between, firstLine }: Baskets): Layer {
   const what = between === undefined ? 'lines have the items' : 'cells have the items';
   const who = id < 0 ? ', each of somebody else' : '';

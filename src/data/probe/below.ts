@@ -1,4 +1,4 @@
-// Finds the lines below a table that are no rows of it:
+// Finds trailing lines that are not rows of the table:
 //
 //   north;12;340              rows
 //   south;9;255
@@ -20,21 +20,21 @@ export const isTotalName = (text: string): boolean => TOTAL.test(text.trim());
 export const SUBTOTAL =
   /^(?:(.+?)[ :-]+(?:sub-?)?(?:total|totals|totale|summe|gesamt|ergebnis|somme|suma|totaal|итог)|(?:sub-?)?(?:total|totale|totaal|summe|gesamt)[ :-]+(.+))$/i;
 
-/** Statistics, left out like other texts only below a total or a note: alone, Max may be a name, and media a business. */
+/** Names of statistics. They are dropped only after a total or a note: "Max" may be a name, and "media" a sector. */
 const STATISTIC = /^(count|n|median|media|std|sd|stdev|min(imum)?|max(imum)?|\d\d? ?%) *:?$/i;
 const NOTE =
   /^(```|\*|†|©|[-_=]{3,}|(sources?|notes?|quellen?|anmerkungen?|fuente|generated|exported|\(?\d+ rows?)\b)/i;
-/** Fewest rows above a total, a note or a second table: with fewer, the line may be a row itself. */
+/** Minimum number of rows above a total, a note or a second table. With fewer, the line may be a row itself. */
 const ROWS = 3;
-/** Number of rows above a line that show which columns have numbers. */
+/** Number of preceding rows examined to find the numeric columns. */
 const JUDGED = 200;
 
-/** First byte of the first line that is no row, and notes on what is left out. */
+/** `endsAt`: byte offset of the first line after the table. `doubts`: warnings about the dropped lines. */
 export type Below = { readonly endsAt: number; readonly doubts: readonly string[] };
 
 type Row = { readonly line: HeadLine; readonly cells: readonly string[] };
 
-/** Splits the cells of a line when they are first asked for: few rows are examined, and rows of wide tables are long. */
+/** Splits a line lazily: few rows are examined, and rows of wide tables are long. */
 function rowOf(line: HeadLine, delimiter: string): Row {
   let cells: readonly string[] | undefined;
   return {
@@ -49,8 +49,8 @@ const isBlank = ({ line }: Row) => !/[^\s",;|]/.test(line.text);
 const shown = ({ line }: Row) => `"${line.text.trim().slice(0, 40)}"`;
 
 /**
- * True if all cells of a row are texts, one text stands in a column of numbers, and no row above has the same text in
- * the same column.
+ * True if a row looks like a header: all its cells are texts, at least one is in a numeric column, and none repeats a
+ * value from its column above.
  */
 function hasNames({ cells }: Row, above: readonly Row[]): boolean {
   const filled = cells.filter(isFilled);
@@ -64,10 +64,7 @@ function hasNames({ cells }: Row, above: readonly Row[]): boolean {
   });
 }
 
-/**
- * Index of the line that names the columns of a second table; −1: there is no second table. Repeated names of the
- * first table do not count.
- */
+/** Index of the header of a second table, or −1. A repeat of the first table's header does not count. */
 const findOther = (rows: readonly Row[], names: readonly string[]) =>
   rows.findIndex((row, i) => {
     const [before, next] = [rows[i - 1], rows[i + 1]];
@@ -77,8 +74,8 @@ const findOther = (rows: readonly Row[], names: readonly string[]) =>
   });
 
 /**
- * True if a row has a word for a sum or mean, which no row above has in this column, and numbers in its other cells.
- * Without a number behind it the word is a category: 17;34;average.
+ * True if a row is a summary: one cell matches `word` and is new in its column, and the other cells are numbers. A
+ * number must follow the word; otherwise it is a category, as in 17;34;average.
  */
 function sumsUp(rows: readonly Pick<Row, 'cells'>[], at: number, word: RegExp): boolean {
   const { cells } = rows[at]!;
@@ -89,18 +86,21 @@ function sumsUp(rows: readonly Pick<Row, 'cells'>[], at: number, word: RegExp): 
   return cells.slice(column + 1).some(isFilled) && others.every(isAmount);
 }
 
-/** The rows above the totals at the end of a table. */
+/** Drops the trailing rows of totals. */
 export function aboveTotals(lines: readonly Row['cells'][]): readonly Row['cells'][] {
   const rows = lines.map((cells) => ({ cells }));
   const last = rows.findLastIndex((_, i) => i < ROWS || !sumsUp(rows, i, TOTAL));
   return lines.slice(0, last + 1);
 }
 
-/** True for a line whose first cell alone has a text, such as a note below a table. */
+/** True if only the first cell is filled, and with text, as in a note below a table. */
 const isAlone = ({ cells: [first = '', ...others] }: Row) =>
   kindOf(first) === 'text' && !first.includes('"') && !others.some(isFilled);
 
-/** Finds where a table ends, by the first and last lines of its file; undefined if the table ends with the file. `everyLine`: the lines below the table are rows, too. */
+/**
+ * Finds where a table ends, from the first and last lines of its file; undefined if it ends with the file. `everyLine`:
+ * the lines below the table are kept as rows.
+ */
 export function findBelow(
   lines: readonly HeadLine[],
   { delimiter, names, columns }: Dialect,
@@ -109,7 +109,7 @@ export function findBelow(
   const all = lines.map((line) => rowOf(line, delimiter));
   const other = findOther(all, names);
   const rows = other < 0 ? all : all.slice(0, other);
-  // A last row may have a name alone, if separators follow it.
+  // A lone text followed by the usual separators may be a real row with missing cells.
   const isNote = (row: Row) =>
     columns > 1 && isAlone(row) && (NOTE.test(row.cells[0]!) || row.cells.length < columns - 1);
   const isBelow = (row: Row, i: number) => isNote(row) || sumsUp(rows, i, TOTAL);
@@ -117,7 +117,7 @@ export function findBelow(
     isBlank(row) || (columns > 1 && isAlone(row)) || sumsUp(rows, i, STATISTIC);
   const last = rows.findLastIndex((row, i) => !isBelow(row, i) && !isOther(row, i));
   const first = rows.findIndex((row, i) => i > last && isBelow(row, i));
-  // Spreadsheets write their empty rows as separators alone.
+  // Spreadsheets write an empty row as separators only.
   const rest = rows.slice(last + 1);
   const bare = rest.every(isBlank) ? rest.findIndex(({ line }) => line.text !== '') : -1;
   const begin = first >= 0 ? first : bare >= 0 ? last + 1 + bare : other;

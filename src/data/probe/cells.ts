@@ -1,12 +1,12 @@
-// Cells of the first lines of a table: their separator, and their kinds. Only `src/data/probe` judges by them; the
-// columns of a whole file are judged in src/data/table.
+// Splits the first lines of a table into cells and classifies them. Only `src/data/probe` uses these kinds;
+// src/data/table determines the column types from the whole file.
 import { amountIn } from '../cells/amounts.ts';
 import { PLAIN } from '../cells/numbers.ts';
 import { western } from '../cells/western.ts';
 import { isMissing } from '../missing.ts';
 import { upTo } from '../lists.ts';
 
-/** 1.234,5 · 1 234,5 · $1,234.50 · 12 % */
+/** A formatted ("dressed") number: 1.234,5 · 1 234,5 · $1,234.50 · 12 % */
 const DRESSED =
   /^[$€£¥]? ?[+-]?(\d+|\d{1,3}([.,'’ \u00a0\u202f]\d{3})+)([.,]\d+)?(e[+-]?\d+)? ?[%$€£¥]?$/i;
 const DATE = /^\d{1,4}[-/.]\d{1,2}([-/.]\d{1,4})?([ T]\d{1,2}:\d{2}.*)?$/;
@@ -21,23 +21,23 @@ const MOMENT = new RegExp(
 );
 const TIME = /^\d{1,2}:\d{2}(:\d{2})? ?([ap]\.?m\.?)?$/i;
 
-/** Longer texts are no days or times. */
+/** Maximum length of a date or time. */
 const MOMENT_LENGTH = 80;
 
-/** A day or a time, which may contain blanks and commas. */
+/** True for a date or a time. These may contain spaces and commas. */
 export function isMoment(text: string): boolean {
-  // Most cells are words or numbers, and the pattern takes longer to compile than a small file to read.
+  // Reject words and numbers early: compiling the pattern takes longer than reading a small file.
   if (text.length > MOMENT_LENGTH || !/\d\D+\d/.test(text) || isNumber(text)) return false;
   return MOMENT.test(text) || TIME.test(text);
 }
 
-/** True for a question above its answers. */
+/** True if `name` is a survey question: it ends in "?", and the cells below it do not. */
 export const isQuestion = (name: string, below: readonly string[]): boolean =>
   name.endsWith('?') && below.length > 1 && !below.some((text) => text.endsWith('?'));
 
 export type Rows = readonly (readonly string[])[];
 
-/** The cells of a column; rows may lack the last ones. */
+/** The cells of a column; '' where a row is too short. */
 export const cellsAt = (rows: Rows, column: number): string[] =>
   rows.map((row) => row[column] ?? '');
 export const columnsOf = (rows: Rows, columns: number): Rows =>
@@ -61,16 +61,13 @@ export function kindOf(cell: string): CellKind {
   if (DRESSED.test(cell)) return 'dressed';
   if (DATE.test(cell)) return 'date';
   if (!/\p{Nd}/u.test(cell)) return 'text';
-  // ۱۲۳ and 13.2 H
+  // Non-Western digits, and amounts with a unit: ۱۲۳, 13.2 H
   const text = western(cell);
   if (amountIn(text) !== undefined || DRESSED.test(text)) return 'dressed';
   return DATE.test(text) ? 'date' : 'text';
 }
 
-/**
- * Patterns of quoted cells, by delimiter. A match has the space around the cell, but no blank or tab that separates
- * cells.
- */
+/** Patterns for a quoted cell, by delimiter. They match the surrounding whitespace, unless that is the delimiter. */
 const quotedBy: Readonly<Record<string, RegExp>> = {
   ' ': /"((?:[^"]|"")*)"/y,
   '\t': /[ \ufeff]*"((?:[^"]|"")*)" */y,

@@ -20,7 +20,7 @@ const ENTRY_NAMES = /^\W*(doc|row|text)\w*\W+(word|term|token|col|feature)\w*\W+
 const isPair = (word: string) => /^\d+:\S+$/.test(word);
 const isInteger = (text: string | undefined) => text !== undefined && /^\s*\d+\s*$/.test(text);
 
-/** Kind of the first field in lines of counts; undefined if the lines are not counts. */
+/** The kind of field before the `word:count` pairs of each line; undefined if the lines are not counts. */
 function headOf(lines: readonly (readonly string[])[]): BagShape['head'] | undefined {
   const pairs = lines.map((words) => words.filter(isPair).length);
   if (!pairs.some((n) => n > 0)) return undefined;
@@ -39,7 +39,7 @@ function hasSizes([d, w, nnz, entry]: readonly HeadLine[]): boolean {
   return sizes && (entry === undefined || ENTRY.test(entry.text));
 }
 
-/** The entries of a file that has no sizes, less a line of names; undefined if a line is no entry. */
+/** The entry lines of a file without size lines, minus any header; undefined if some line is not an entry. */
 function entriesOf(lines: readonly HeadLine[]): readonly HeadLine[] | undefined {
   const named = ENTRY_NAMES.test(lines[0]?.text ?? '');
   const entries = lines.slice(named ? 1 : 0);
@@ -52,7 +52,7 @@ export function detectCorpus(head: Head, task: ProbeTask): Detected | undefined 
   if (lines.length < 2 && !head.whole) return undefined;
   if (hasSizes(lines)) return { format: 'bow', evidence: 'it begins with the sizes D, W and NNZ' };
   if (entriesOf(lines)) return { format: 'bow', evidence: 'its lines are `document word count`' };
-  // Whole lines, not only their beginnings: the first field may be the number of pairs in its line.
+  // Split whole lines, because the first field may be the number of pairs on its line.
   const begins = headOf(wordLines(head, LOOKED_AT).map((line) => wordsOf(line, Infinity)));
   if (begins === 'terms') return { format: 'lda-c', evidence: 'its lines are `M word:count …`' };
   if (begins !== undefined) return { format: 'libsvm', evidence: 'its lines have word:count' };
@@ -74,7 +74,7 @@ export function bagShape(head: Head, format: 'libsvm' | 'lda-c') {
 
 const coordinate = { kind: 'mtx', layout: 'coordinate', pattern: false } as const;
 
-/** Shape of a file without D, W and NNZ, which are found when its entries are read. `above`: the line above `first`. */
+/** Shape of a file without D, W and NNZ; these are counted during parsing. `above`: the line before `first`. */
 function unsized(head: Head, first: HeadLine, above: HeadLine | undefined) {
   const [, rows = 0, columns = 0, entries = 0] = (ENTRY.exec(first.text) ?? []).map(Number);
   const sizes = { rows: 0, columns: 0, entries: 0, sizeLine: 1, sizeText: '' };
@@ -90,7 +90,7 @@ function unsized(head: Head, first: HeadLine, above: HeadLine | undefined) {
 export function bowShape(head: Head) {
   const lines = headLines(head, 4);
   if (lines.length < 4 && !head.whole) return null;
-  // Lines after the first entry are checked, with their places, when the file is read.
+  // Only the first entry is checked here. The parser checks the rest, and reports positions.
   const [entry] = entriesOf(lines.slice(0, 1)) ?? entriesOf(lines.slice(0, 2)) ?? [];
   if (entry !== undefined) return unsized(head, entry, entry === lines[0] ? undefined : lines[0]);
   if (hasSizes(lines) && lines.slice(0, 3).some(({ text }) => Number(text) === 0) && lines[3]) {

@@ -17,8 +17,8 @@ import { someOf, where } from '../lists.ts';
 import { layerOf } from './layout.ts';
 
 /**
- * Unique names of columns. Of equal names the first stays, and the others get a number, as in pandas and R: score,
- * group, score.1. Columns without a name stay so.
+ * Makes column names unique by numbering the repeats, as pandas and R do: score, group, score.1. Empty names stay
+ * empty.
  */
 export function distinctNames(headings: readonly string[]): readonly string[] {
   const taken = new Set(headings);
@@ -47,14 +47,14 @@ function equalNames(headings: readonly string[], names: readonly string[]): stri
   return `${count} columns are named "${heading}": all but the first get a number (${some})`;
 }
 
-/** Most fields of a row: the parser's scratch holds one row more than a chunk of text can have, at 4 bytes a field. */
+/** Maximum fields per row. The parser's scratch must hold a chunk's rows plus one more, at 4 bytes per field. */
 const FIELDS_MAX = 1 << 21;
 
 /** 1.234 may mean 1234 where semicolons separate cells; -999 and 9999 may be codes of missing values. */
 const THOUSANDS = /^[+-]?[1-9]\d{0,2}(\.\d{3})+$/;
 const MISSING_CODE = /^(-9{2,}|9{4,})(\.0+)?$/;
 
-/** Fewest rows that show a rising column: fewer may rise by chance. */
+/** Minimum number of rows to call a column ascending; fewer may ascend by chance. */
 const RISING_ROWS = 20;
 
 const isPlain = (cell: string) => isNumber(cell) && !/^0\d/.test(cell);
@@ -68,7 +68,7 @@ const areRising = (cells: readonly string[]) =>
   cells.length >= RISING_ROWS &&
   cells.every((cell, i) => /^\d+$/.test(cell) && (i === 0 || Number(cell) > Number(cells[i - 1])));
 
-/** Facts of the first rows that tell whether a table may have plain numbers alone. */
+/** Checks the first rows for signs that the table is not just plain numbers. */
 function firstFacts({ rows, columns, delimiter }: Dialect) {
   const all = columnsOf(rows, columns);
   const has = (test: RegExp) => rows.some((row) => row.some((cell) => test.test(cell)));
@@ -94,7 +94,7 @@ export function csvShape(head: Head, task: ProbeTask) {
     throw dataError(head, line, 1, rule, `${columns} fields`);
   }
   if (first === undefined && !head.whole) return null;
-  // Samples need distinct names of columns; names of words in a corpus may repeat.
+  // Samples need distinct column names. In a corpus the names are words, which may repeat.
   const names = task.purpose === 'samples' ? distinctNames(dialect.names) : dialect.names;
   const alike = equalNames(dialect.names, names);
   const begin = beginOf(head, lines, first);
@@ -118,7 +118,7 @@ export function csvShape(head: Head, task: ProbeTask) {
     ],
     ...(everyLine && found.length > 0 && { totals: found }),
   };
-  // Rows that a program passes are one sample each.
+  // In-memory rows from a program are always one sample each, so they need no layout.
   const layer =
     task.purpose === 'samples' && task.text === undefined ? layerOf(dialect, task) : undefined;
   const endsAt = everyLine ? undefined : below?.endsAt;

@@ -19,23 +19,23 @@ import { countsOf } from '../lists.ts';
 
 /** In the order in which they are preferred. */
 export const DELIMITERS = [',', '\t', ';', '|', ' '];
-/** Delimiters for a table of one column: the first one that no line contains is used. */
+/** Dummy delimiters for a single-column table: the first that occurs in no line is used. */
 const NOTHING = ['\t', '|', ';', ','];
 const UNIT_SEPARATOR = '\u001f';
-/** Number of cells of each line that are judged: wide tables have many more. */
+/** Maximum number of cells examined per line; wide tables have many more. */
 const JUDGED = 1000;
-/** Number of first lines among which the line of names is sought. */
+/** Number of leading lines searched for the header. */
 const NAMED_WITHIN = 10;
-/** Least share of lines with the same number of cells in a table that might also have a single column. */
+/** To prefer several columns over one, at least this share of lines must have the same number of cells. */
 const EVEN_SHARE = 0.8;
 
-/** Facts about a table that options and models know before its lines are read. */
+/** Prior knowledge about a table, from the options or from a trained model. */
 export type Known = Pick<ProbeTask, 'delimiter' | 'header' | 'names' | 'columns' | 'isUnnamed'> & {
   /** The table has more than one column. */
   readonly several?: boolean;
 };
 
-/** The most frequent number of cells in a row, the first of equally frequent ones, and its share of the rows. */
+/** The most common number of cells per row (the first seen, on a tie), and the share of rows that have it. */
 export function usualCells(rows: Rows) {
   const counts = countsOf(rows.map((cells) => cells.length));
   const [cells = 0, lines = 0] = [...counts].sort((a, b) => b[1] - a[1])[0] ?? [];
@@ -45,10 +45,13 @@ export function usualCells(rows: Rows) {
 /** Quotes inside a quoted cell, which are doubled. */
 const WITHIN = /(?<=\w)""|""(?=\w)/g;
 
-/** True for a part of a quoted cell that the delimiter has split: `"Allen` and ` Miss. Elisabeth" yes`. */
+/** True for a fragment of a quoted cell that a wrong delimiter has split: `"Allen`, ` Miss. Elisabeth" yes`. */
 const isTorn = (cell: string) => cell.includes('"') && cell.split('"').length % 2 === 0;
 
-/** True if another delimiter occurs equally often in all lines, and far less than blanks: `6,51 38 … 36,Training`. */
+/**
+ * True if the spaces separate a list inside a cell, as in `6,51 38 … 36,Training`: another delimiter occurs equally
+ * often in every line, and far less often than spaces.
+ */
 const haveLists = (lines: readonly string[], [row = []]: Rows): boolean =>
   NOTHING.some((delimiter) => {
     const [count = 0, ...others] = lines.map((line) => line.split(delimiter).length - 1);
@@ -56,8 +59,8 @@ const haveLists = (lines: readonly string[], [row = []]: Rows): boolean =>
   });
 
 /**
- * Quality of a delimiter, from 0 to 1: high if lines have the same number of cells, and cells look like values. A
- * cell that contains another delimiter counts little: "4;2;0" results from taking decimal commas for delimiters.
+ * Scores a delimiter from 0 to 1. The score is high if all lines have the same number of cells, and the cells look like
+ * values. A cell that contains another delimiter scores low: "4;2;0" comes from splitting at decimal commas.
  */
 function fitOf(lines: readonly string[], delimiter: string): number {
   const single = (line: string) => (line.includes('""') ? line.replace(WITHIN, '') : line);
@@ -84,7 +87,7 @@ function fitOf(lines: readonly string[], delimiter: string): number {
   return delimiter === ' ' && haveLists(lines, rows) ? 0.9 * fit : fit;
 }
 
-/** The cell of a line that no delimiter but blanks can split; undefined if another delimiter splits the line. */
+/** The line as a single cell; undefined if a delimiter other than space splits it. */
 function cellOf(line: string): string | undefined {
   if (!/[,;|\t]/.test(line)) return splitCells(line, ',')[0];
   const cells = DELIMITERS.map((delimiter) =>
@@ -93,7 +96,7 @@ function cellOf(line: string): string | undefined {
   return cells.every(({ length }) => length < 2) ? cells[0]?.[0] : undefined;
 }
 
-/** True if each row has its name or number and one cell, as R writes a data frame of one column. */
+/** True if each row is a row name or number plus one cell, as R writes a single-column data frame. */
 function haveNames(rows: readonly string[], delimiter: string): boolean {
   const cells = rows.map((row) => splitCells(row, delimiter));
   if (!cells.every(({ length }) => length === 2)) return false;
@@ -106,7 +109,7 @@ export const QUOTED = /^\s*"([^"]|"")*"\s*$/;
 /** 1 234,50 */
 const GROUPED = /^\s*[+-]?\d{1,3}( \d{3})*([.,]\d+)?\s*$/;
 
-/** True if a delimiter makes a table of the lines below a single word. */
+/** True if the lines form a table with this delimiter, so that a single word above them is not their header. */
 function makesTable(lines: readonly string[], delimiter: string): boolean {
   const rows = lines.map((line) => splitCells(line, delimiter));
   const { cells, share } = usualCells(rows);
@@ -143,13 +146,13 @@ export function isOneColumn(lines: readonly string[], known: Known): boolean {
   const isKnown = isNamed && names.some((known) => known.toLowerCase() === name.toLowerCase());
   if (isKnown)
     return !DELIMITERS.some((delimiter) => body.length > 0 && haveNames(body, delimiter));
-  // The first line is a name if it has one word, or one text in quotes.
+  // The first line is a column name if it is one word, a quoted text or a question.
   const isTitle = !/\s/.test(name ?? '') || QUOTED.test(first) || isQuestion(first, body);
   const isName = isNamed && isText(name) && isTitle;
   if (isName && body.length > 0) {
     return !DELIMITERS.some((delimiter) => makesTable(body, delimiter));
   }
-  // Mon, 4 March 2024: a comma in a date does not separate names.
+  // The comma in a date is not a delimiter: Mon, 4 March 2024.
   const values = lines.map((line, i) => cells[i] ?? line.trim());
   if (isMoment(values[0] ?? '') || name !== undefined) {
     if (areValues(values) || areValues(values.slice(1))) return true;
@@ -159,7 +162,7 @@ export function isOneColumn(lines: readonly string[], known: Known): boolean {
     const isAsked = columns.includes(1) || header === true;
     return isAsked && !DELIMITERS.some((delimiter) => makesTable(lines, delimiter));
   }
-  // The first line may have names, one fewer than there are cells.
+  // Skip the first line: a header may have one cell fewer than the rows.
   const words = (body.length > 1 ? body : lines).map((line) => splitCells(line, ' '));
   const { cells: usual, share } = usualCells(words);
   const numeric = words.flat().filter(isNumber).length;
@@ -167,7 +170,7 @@ export function isOneColumn(lines: readonly string[], known: Known): boolean {
   return columns.includes(1) && columnsOf(words, usual).every((column) => column.some(isText));
 }
 
-/** The delimiter under which a line has the most names that a model knows; two at least. */
+/** The delimiter that yields the most column names known to the model; it must yield at least two. */
 function byNames(lines: readonly string[], names: readonly string[]): string | undefined {
   const known = new Set(names);
   let best: string | undefined;

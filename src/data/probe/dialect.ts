@@ -1,5 +1,4 @@
-// Finds in the first lines of a table the separator of its cells, the lines above the table, and the line with the
-// names of its columns.
+// Detects the dialect of a table from its first lines: the delimiter, the lines above the table, and the header.
 //
 //   sep=;                       says the delimiter
 //   Sales of March;;            titles: lines of fewer cells than the table has, or one filled one
@@ -17,36 +16,36 @@ import { someOf } from '../lists.ts';
 export type Dialect = {
   readonly delimiter: string;
   readonly columns: number;
-  /** Empty without a line of names; a column without a name has ''. */
+  /** Column names; empty if there is no header. An unnamed column has ''. */
   readonly names: readonly string[];
   /** The first row; undefined if the lines end before it. */
   readonly first: HeadLine | undefined;
-  /** Lines of the table, from its names on. */
+  /** Lines of the table, from the header on. */
   readonly lines: readonly Split[];
   readonly rows: readonly (readonly string[])[];
   /** The sign that begins comment lines; '' if there are none. */
   readonly comment: string;
-  /** Assumptions with a plausible alternative, with the option that decides. */
+  /** Warnings about guesses that could be wrong. Each names the option that overrides it. */
   readonly doubts: readonly string[];
 };
 
-/** #N/A and #DIV/0! are cells of a spreadsheet. */
+/** Matches the start of a comment, but not spreadsheet errors such as #N/A and #DIV/0!. */
 const COMMENT = /^\s*(#(?!N\/A|NV\b|\p{Lu}+[\d/]*[!?])|%|\/\/|\+(?=--[-+]*\+\s*$))/u;
 
 const split = (lines: readonly HeadLine[], delimiter: string): Split[] =>
   lines.map((line) => ({ line, cells: splitCells(line.text, delimiter) }));
 
-/** Most titles above a table of one column, where the number of cells does not tell titles from rows. */
+/** Maximum number of title lines above a single-column table, where titles have as many cells as rows. */
 const TITLES = 3;
 
-/** True if a line that begins with a comment sign has as many cells as another one: a comment begins with a blank. */
+/** True if a line with a comment sign looks like the row `other`: as many cells, and no space after the sign. */
 function isLike(text: string, other: string): boolean {
   if (/^\s*(#|%|\/\/)\s/.test(text)) return false;
   const [cells, wanted] = [text, other].map((line) => line.split(/[,;\t|]/).length);
   return cells === wanted && (cells! > 1 || !/\S\s+\S/.test(text));
 }
 
-/** The lines of a table, the comments above it with their sign, and the delimiter that the first line declares. */
+/** Separates the table's `lines` from leading `comments`. Also returns the comment `sign` and a `sep=` delimiter. */
 export function sortLines(all: readonly HeadLine[]) {
   const said = /^\s*"?sep=(.)"?\s*$/i.exec(all[0]?.text ?? '')?.[1];
   const lines = said === undefined ? all : all.slice(1);
@@ -66,7 +65,7 @@ export function sortLines(all: readonly HeadLine[]) {
   return { lines: rows, said, comments, sign };
 }
 
-/** Number of lines above a table of one column: a title of several words, an empty line, then the name of the column. */
+/** Counts the lines above a single-column table: a title of several words and an empty line, before the header. */
 function titlesOfOne(rows: readonly Split[]): number {
   const gaps = rows.flatMap(({ line, cells }, i) => {
     const before = rows[i - 1]?.line.number ?? line.number - 1;
@@ -74,15 +73,15 @@ function titlesOfOne(rows: readonly Split[]): number {
     return line.number > before + 1 && rows[i - 1]?.cells[0] !== '' ? [i] : [];
   });
   const [behind = 0, ...others] = gaps;
-  // Quoted texts with line breaks are joined to one line: the gap in the line numbers is no empty line.
+  // Quoted texts with line breaks were joined, so a gap in the line numbers is not an empty line.
   if (rows[0]?.line.text.startsWith('"') === true) return 0;
   if (others.length > 0 || behind > TITLES || !/\s/.test(rows[0]?.cells[0] ?? '')) return 0;
   return judgeHeader(rows.slice(behind).map(({ cells }) => cells)).header ? behind : 0;
 }
 
-/** Finds the first row of the table, and names that stand above it with one cell fewer. */
+/** Finds the first row of the table, and a header above it that has one cell fewer. */
 function findBegin(rows: readonly Split[], usual: number) {
-  // R writes no name above the names of the rows, and spreadsheets pad titles with empty cells.
+  // R writes no header cell for the row names, and spreadsheets pad titles with empty cells.
   const isRow = ({ cells }: Split) =>
     cells.length >= usual && (usual < 3 || cells.filter(isFilled).length > 1);
   const found = rows.findIndex(isRow);
@@ -90,7 +89,7 @@ function findBegin(rows: readonly Split[], usual: number) {
   const above = rows[begin - 1];
   const table = rows.slice(begin);
   if (above === undefined || usual < 2) return { titles: begin, table };
-  // Rows may end with a delimiter that the line of names lacks.
+  // Rows may end with a delimiter that the header lacks.
   if (above.cells.length === usual - 1 && table.every(({ cells }) => cells.at(-1) === '')) {
     const padded = { line: above.line, cells: [...above.cells, ''] };
     return { titles: begin - 1, table: [padded, ...table] };
@@ -106,7 +105,7 @@ function namesInComment(comments: readonly HeadLine[], delimiter: string, usual:
   return isNames ? cells : undefined;
 }
 
-/** The cells of the lines without repetitions of the first: concatenated files repeat the names, and their byte order mark. */
+/** The cells of the lines, without repeats of the first line. Concatenated files repeat the header and the BOM. */
 function withoutRepeats(table: readonly Split[]): readonly (readonly string[])[] {
   const first = table[0]?.line.text;
   const isRepeat = ({ line }: Split, i: number) =>
@@ -157,7 +156,7 @@ export function readDialect(all: readonly HeadLine[], known: Known): Dialect {
         : `lines ${line} and ${last} say more of the columns (${some}) and are left out`,
     );
   }
-  // Empty cells behind the last name are a delimiter at the line's end.
+  // Empty cells after the last name come from a trailing delimiter.
   const columns = Math.max(usual, names.length);
   const body = { first: table[skip]?.line, lines: table, rows: cells.slice(skip) };
   return { delimiter, columns, names, doubts, comment: sign, ...body };

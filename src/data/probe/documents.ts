@@ -1,4 +1,4 @@
-// Documents in a table: a column has the texts, or every column is a word and has its counts.
+// Detects documents in a table: either one column holds the texts, or there is one column of counts per word.
 import type { CsvShape } from './shapes.ts';
 import type { ProbeTask } from '../tasks.ts';
 import { isNumber, cellsAt } from './cells.ts';
@@ -8,7 +8,7 @@ import { readDialect } from './dialect.ts';
 import { tableLines, type Head } from './head.ts';
 import { where, sumOf } from '../lists.ts';
 
-/** Usual names of the column of texts. If a table has several such columns, the first one counts. */
+/** Common names of the text column. If a table has several, the first is used. */
 export const textNames = [
   'text',
   'texts',
@@ -27,7 +27,7 @@ export const textNames = [
   'summary',
   'sentence',
 ];
-/** Names by which the first line of a table of documents is recognised. */
+/** Column names that identify the header of a table of documents. */
 const usualNames = [
   ...textNames,
   'id',
@@ -46,17 +46,17 @@ const usualNames = [
   'rating',
   'stars',
 ];
-/** First columns that number or name the documents. */
+/** Names of a first column that holds document ids or names. */
 const NUMBERS = /^(|index|id|(doc|document|file|text)[ _-]?(id|name|number)?|unnamed: 0)$/i;
-/** Least share of lines with as many fields as the first one. The parser refuses the other lines, by their numbers. */
+/** Minimum share of lines with as many fields as the first. The parser reports any other line as an error. */
 const EVEN_SHARE = 0.8;
-/** Least mean number of words in a column of texts: shorter cells are names, labels or keywords. */
+/** Minimum mean number of words per cell in a text column. Shorter cells are names, labels or keywords. */
 const TEXT_WORDS = 3;
 
 const isDate = (text: string) => /^\d{4}-\d\d(-\d\d.*)?$/.test(text);
 const isCount = (text: string) => text === '' || isNumber(text);
 
-/** The first lines as a table; undefined if only blanks separate their cells. */
+/** Parses the first lines as a table; undefined if only spaces separate the cells. */
 function tableOf(head: Head, task: ProbeTask) {
   const found = readDialect(tableLines(head), { ...task, names: usualNames });
   const { delimiter } = found;
@@ -79,7 +79,7 @@ function longestOf(table: Table): number {
   return lengths.indexOf(Math.max(...lengths));
 }
 
-/** Finds a table whose columns are counts, but for at most two: names of documents, and labels. */
+/** Detects a table of word counts. Returns its optional name and label columns, the only non-count columns allowed. */
 function countColumns(table: Table) {
   const { names } = table;
   const texts = where(names, (_, field) => !cellsAt(table.rows, field).every(isCount));
@@ -118,7 +118,7 @@ export function documentsShape(head: Head, task: ProbeTask) {
   const { names = [], isEven = false } = table ?? {};
   const hasTexts = hasName(names, textNames);
   const counts = !hasTexts && isEven ? countColumns(table!) : undefined;
-  // The line above columns of counts has the words.
+  // Above columns of counts, the header lists the words.
   const words = names.some(
     (cell, field) => field !== counts?.name && field !== counts?.label && !isCount(cell),
   );

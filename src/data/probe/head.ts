@@ -1,4 +1,4 @@
-// The beginning of a file, as lines, which probes examine.
+// The head of a file, split into lines for the probes.
 import { closingBelow, leftOpen, withoutBackslashes } from '../open/quotes.ts';
 import type { Probe } from './shapes.ts';
 import type { ProbeTask } from '../tasks.ts';
@@ -6,7 +6,7 @@ import { errorAt } from '../parse/codes.ts';
 
 export type Detected = Required<Pick<Probe, 'format' | 'evidence'>>;
 
-/** Addition to a data error if the format was detected: the format, and the evidence. */
+/** Suffix for a data error if the format was auto-detected: names the format and the evidence for it. */
 export function assumed({ format, evidence }: Pick<Probe, 'format' | 'evidence'>): string {
   if (evidence === undefined) return '';
   return ` (read as ${format}, for ${evidence}; --format forces another)`;
@@ -20,13 +20,13 @@ export type Head = {
   readonly mark: number;
   /** The head is the whole file. */
   readonly whole: boolean;
-  /** For a file longer than its head: the last bytes, and the place of the first of these bytes. */
+  /** If the file is longer than its head: its last bytes, and their offset. */
   readonly tail?: { readonly text: Buffer; readonly at: number };
   readonly bytes: number;
   readonly purpose: ProbeTask['purpose'];
 };
 
-/** A line of the head: 1-based number, first byte in the file, text without its line end. */
+/** A line of the head: 1-based number, file offsets of this line and the next, and text without the line end. */
 export type HeadLine = {
   readonly number: number;
   readonly at: number;
@@ -42,17 +42,17 @@ export const dataError = (
   found: string,
 ) => errorAt(head.path, line?.number ?? 1, column, rule, found);
 
-/** The data of a file begins behind this line; without one at its start. */
+/** Where the data starts: after `line`, or at the start of the file if there is no such line. */
 export const behind = (head: Head, line?: HeadLine) => ({
   dataAt: line?.next ?? head.mark,
   dataLine: (line?.number ?? 0) + 1,
 });
 
-/** The data of a table begins with its first row, or behind all lines if these have none. */
+/** Where a table's data starts: at its `first` row, or after all `lines` if they contain no row. */
 export const beginOf = (head: Head, lines: readonly HeadLine[], first: HeadLine | undefined) =>
   first === undefined ? behind(head, lines.at(-1)) : { dataAt: first.at, dataLine: first.number };
 
-/** For a head without a line: null, so that a longer one is tried. @throws ERR_DATA if it is the whole file */
+/** For a head without a complete line: returns null, to retry with more. @throws ERR_DATA if it is the whole file */
 export function withoutLines(head: Head): null {
   if (head.whole) throw errorAt(head.path, 1, 1, 'the file has no rows', 'the end of the file');
   return null;
@@ -77,7 +77,7 @@ export function headLines(head: Head, most: number, skip: RegExp = /^\s*$/): Hea
 
 /** Matches no line, so that blank lines are kept, too. */
 const ANY = /^(?!)/;
-/** First lines that are examined together with the last ones. */
+/** Number of leading lines that `firstAndLast` takes from a long file. */
 const FIRST_LINES = 200;
 
 /** The lines from `dataAt` on: all lines of a short file, the first and the last lines of a longer one. */
@@ -93,18 +93,18 @@ export function firstAndLast(head: Head, dataAt: number): HeadLine[] {
   return [...rows, ...last.filter(({ at }) => at >= from)];
 }
 
-/** Number of a table's lines that are examined, fewer if they are long. */
+/** Number of lines examined in a table; only `LONG_LINES` if the first is longer than `LONG`. */
 const TABLE_LINES = 200;
 const LONG_LINES = 3;
 const LONG = 64 * 1024;
 
-/** Number of lines that a quoted cell may span; more mean that a quote is not closed. */
+/** Maximum number of lines in a quoted cell; beyond it, the quote counts as unclosed. */
 const CELL_LINES = 50;
 
 /** Usual separators of lines with quoted cells. */
 const SEPARATORS = [',', '\t', ';', '|'];
 
-/** Index behind the line that closes the quoted cells left open by the line at `from`; `from + 1` when none does. */
+/** Index after the last line of the record that starts at `from`; `from + 1` if its quotes are never closed. */
 function recordEnd(lines: readonly HeadLine[], from: number): number {
   const text = lines[from]?.text ?? '';
   if (!text.includes('"')) return from + 1;
@@ -118,7 +118,7 @@ function recordEnd(lines: readonly HeadLine[], from: number): number {
   return from + 1;
 }
 
-/** The lines by which a table is judged, few for wide tables. Lines that a quoted cell spans are joined to one. */
+/** The sample of lines used to probe a table; fewer for a wide one. The lines of a multi-line cell are joined. */
 export function tableLines(head: Head): HeadLine[] {
   const [first] = headLines(head, 1);
   const most = (first?.text.length ?? 0) > LONG ? LONG_LINES : TABLE_LINES;

@@ -1,5 +1,5 @@
-// Tables whose lines are not one sample each. A function recognises a layout by the first lines, and returns the layer
-// that rewrites all lines (open/tables/layouts.ts):
+// Detects tables that do not have one sample per line. Each layout has a function that recognises it from the first
+// lines and returns a layer, which rewrites all lines (open/tables/layouts.ts):
 //
 //     lists     6,51 38 38 …,Training           a column for each number of a cell
 //     held      North,Bread,Q1,10 · ,,Q2,11     blanks below a value are that value
@@ -16,13 +16,13 @@ import { isMissing } from '../missing.ts';
 
 type Write = (cells: readonly (string | undefined)[]) => void;
 
-/** Takes the cells of each line, and writes rows. */
+/** A streaming rewrite of a table: takes the cells of each line, and writes rows. */
 export type Layer = {
   readonly was: string;
   /** Names of the columns; empty if the table has none. 'first': they are the first row that the layer writes. */
   readonly names: readonly string[] | 'first';
   readonly notes: readonly string[];
-  /** Another reading is plausible. */
+  /** The layout is a guess that could be wrong. */
   readonly doubt?: boolean;
   /** Number of the first line to take, from 1. */
   readonly firstLine: number;
@@ -31,9 +31,9 @@ export type Layer = {
   end?(write: Write): readonly string[] | undefined;
 };
 
-/** Fewest numbers in a cell that holds a list: fewer numbers are columns of their own, as in 120/80. */
+/** Minimum number of values for a cell to count as a list. Fewer, as in 120/80, are separate quantities. */
 const countMin = 16;
-/** Bytes of a picture, as two hexadecimal digits each. Checksums are shorter. */
+/** Image bytes in hexadecimal. The minimum length excludes checksums. */
 const BYTES = /^(?:0x|\\x)?((?:[\da-f]{2}){65,})$/i;
 
 /** The numbers of a cell: 51 38 38, [0.5, 1, 0.25], or bytes, 332626…; empty for a cell with anything else. */
@@ -47,7 +47,7 @@ export function numbersIn(cell: string): readonly string[] {
   return numbers.every(isNumber) ? numbers : [];
 }
 
-/** The first column whose cells all have the same number of numbers; a few cells may be missing. */
+/** Finds the first column whose cells are lists of equal length. Up to half of the cells may be missing. */
 function findLists(rows: Rows): { column: number; count: number } | undefined {
   for (const column of rows[0]?.keys() ?? []) {
     const cells = filledAt(rows, column);
@@ -59,7 +59,7 @@ function findLists(rows: Rows): { column: number; count: number } | undefined {
   return undefined;
 }
 
-/** The column that says which part of the data set a row is in: Training, PublicTest; −1: none does. */
+/** The column that gives each row's split (Training, PublicTest), or −1. */
 const partsColumn = (rows: Rows): number =>
   (rows[0] ?? []).findIndex((_, column) => {
     const cells = filledAt(rows, column);
@@ -89,16 +89,16 @@ function listsIn({ names, rows, columns, first }: Dialect): Layer | undefined {
   };
 }
 
-/** Fewest rows or columns that show a layout: fewer may fit it by chance. */
+/** Minimum number of rows or columns to detect a layout; fewer may match by chance. */
 const LEAST = 8;
 
-/** Number of leading columns that have a value only in the first of the rows it applies to. */
+/** Number of leading group columns: each has a value only in the first row of a group, as in a pivot table. */
 function heldColumns(rows: Rows): number {
   let held = 0;
   for (let before: readonly boolean[] = []; ; held++) {
     const filled = rows.map((row) => (row[held] ?? '') !== '');
     const count = filled.filter(Boolean).length;
-    // Where the value of an outer column begins, a value of the inner column begins, too.
+    // A new outer group must also start a new inner group.
     const isInner = before.every((begins, i) => !begins || filled[i]);
     if (filled[0] !== true || !isInner || 2 * count > rows.length) {
       return count === rows.length ? held : 0;
@@ -108,8 +108,8 @@ function heldColumns(rows: Rows): number {
 }
 
 /**
- * Tells groups of rows from a column with many gaps: in each group the values of the next column are distinct, and
- * these values ascend or recur in other groups.
+ * Tells row groups from a column with many gaps. In groups, the values of the next column are distinct within each
+ * group, and either ascend or recur in other groups.
  */
 function areGroups(rows: Rows, held: number): boolean {
   const groups: string[][] = [];
@@ -125,7 +125,7 @@ function areGroups(rows: Rows, held: number): boolean {
   );
 }
 
-/** Recognises blanks that stand for the value above them. */
+/** Detects empty cells that repeat the value above them, as in a pivot table. */
 export function heldIn({ rows: all, names, first }: Dialect): Layer | undefined {
   const isSum = (cell: string) => isTotalName(cell) || SUBTOTAL.test(cell);
   const rows = all.filter((row) => !row.some(isSum));
@@ -142,7 +142,7 @@ export function heldIn({ rows: all, names, first }: Dialect): Layer | undefined 
     doubt: true,
     firstLine: first.number,
     take(cells, write) {
-      // Where an outer value begins, the inner ones begin anew.
+      // Fill down only to the left of the first value: a new outer group resets the inner ones.
       const begin = cells.findIndex((cell) => cell !== '');
       const row = cells.map((cell, at) => (at < Math.min(begin, held) ? (above[at] ?? '') : cell));
       if (begin >= 0) above = row;
@@ -151,7 +151,7 @@ export function heldIn({ rows: all, names, first }: Dialect): Layer | undefined 
   };
 }
 
-/** Index of the row with a class for each column, among rows of numbers; −1: there is no such row. */
+/** In a transposed table of numbers, the index of the row that gives each column's class; otherwise −1. */
 function classesIn(all: Rows): number {
   const found = all.findIndex((row) => row.length > 1 && row.every(isText));
   const texts = all[found]?.slice(1) ?? [];
@@ -166,10 +166,10 @@ function classesIn(all: Rows): number {
   return areSamples ? found : -1;
 }
 
-/** Most characters of a table whose rows and columns are exchanged: all of it lies in memory. */
+/** Maximum number of characters in a transposed table, which must be held in memory. */
 const TURNED_MAX = 2 ** 28;
 
-/** Recognises a table with a sample in each column: by a row of classes, or by rows with the model's column names. */
+/** Detects a transposed table, one sample per column: from a row of classes, or rows named like the model's columns. */
 function turnedIn(
   { lines, names }: Dialect,
   { path, names: known = [] }: ProbeTask,
@@ -198,7 +198,7 @@ function turnedIn(
       throw new SystemError('ERR_LIMIT', `${rule}; write a row for each sample`);
     },
     end(write) {
-      // The last column is the one to predict.
+      // Move the classes to the end, so that they become the last column: the default label.
       if (classes >= 0) taken.push(...taken.splice(classes + 1, 1));
       for (const column of (taken[0] ?? []).keys()) write(taken.map((line) => line[column]));
     },
@@ -230,7 +230,7 @@ function quotedIn({ lines, columns }: Dialect): Layer | undefined {
   return undefined;
 }
 
-/** The layer for a table; undefined where its lines are samples. */
+/** The layer for a table; undefined if it already has one sample per line. */
 export const layerOf = (dialect: Dialect, task: ProbeTask): Layer | undefined =>
   listsIn(dialect) ?? quotedIn(dialect) ?? turnedIn(dialect, task) ?? heldIn(dialect);
 

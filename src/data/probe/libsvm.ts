@@ -1,4 +1,4 @@
-// libsvm by its first lines: `label index:value …`, with blanks around the colons or without.
+// Detects libsvm from its first lines: `label index:value …`, with optional spaces around the colons.
 import { quoted } from '../parse/codes.ts';
 import { isMoment } from './cells.ts';
 import { headLines, type Head, type HeadLine } from './head.ts';
@@ -6,15 +6,15 @@ import { headLines, type Head, type HeadLine } from './head.ts';
 const LOOKED_AT = 1000;
 const SHOWN = 2000;
 const PAIR = /^\d+:[+-]?(\.?\d|nan|inf)[^:,;|]*$/i;
-/** A date and a time, which are no label with an entry: 2024-03-04 12:30 */
+/** A date and time, which could be mistaken for a label and an entry: 2024-03-04 12:30 */
 const DAY = /^\s*\d{1,4}[-/.]\d{1,2}[-/.]\d{1,4},?[ \t]+\d{1,2}:\d{2}/;
-/** A label and five plain entries: the rest of such a line is not looked at, since it takes longer than to parse it. */
+/** Fast path: a label and five plain entries. Examining the rest of the line would take longer than parsing it. */
 const PLAIN = /^[+-]?\d[\d.]*(?: \d+:-?\d[\d.e-]*){5} /;
 const SIZES = /^\s*\d+\s+\d+\s+\d+\s*$/;
-/** Separator of the cells of a table without blanks. */
+/** Delimiters of a table that has no spaces. */
 const SEPARATOR = /[,;|]/;
 
-/** The words in `most` characters of a line, without its comment; the blanks around a colon do not count. */
+/** Splits the first `most` characters of a line into words. Drops a comment, and spaces around colons. */
 export function wordsOf({ text }: HeadLine, most = SHOWN): string[] {
   const shown = text
     .slice(0, most)
@@ -40,7 +40,7 @@ function kindOf(line: HeadLine): 'pairs' | 'alone' | 'other' {
   return 2 * pairs >= words.length + (bare ? 1 : 0) ? 'pairs' : 'other';
 }
 
-/** The line `rows columns labels` that files for several labels begin with. */
+/** The line `rows columns labels` at the start of a multi-label file, if present. */
 function sizesOf(head: Head): HeadLine | undefined {
   const [first, second] = wordLines(head, 2);
   if (first === undefined || second === undefined || !SIZES.test(first.text)) return undefined;
@@ -48,8 +48,8 @@ function sizesOf(head: Head): HeadLine | undefined {
 }
 
 /**
- * Evidence for libsvm; null: the file is no libsvm; undefined: the head is too short to tell, as rows of zeros are
- * labels alone.
+ * Returns the evidence that a file is libsvm, or null if it is not. Returns undefined if the head is too short to tell,
+ * which can happen because an all-zero row is only a label.
  */
 export function libsvmEvidence(head: Head): string | null | undefined {
   const lines = wordLines(head, LOOKED_AT).slice(sizesOf(head) === undefined ? 0 : 1);
@@ -61,7 +61,7 @@ export function libsvmEvidence(head: Head): string | null | undefined {
   const others = kinds.filter((kind) => kind === 'other').length;
   if (pairs === 0) {
     if (kinds.length === 0 || others > 0) return null;
-    // A separator in every line separates the cells of a table: in lists of labels, some lines have a single label.
+    // A separator in every line means a table. With multi-label lists, some lines would have a single label.
     if (lines.every(({ text }) => SEPARATOR.test(text))) return null;
     const colon = head.text.indexOf(':');
     if (colon < 0) return head.whole ? null : undefined;

@@ -12,8 +12,8 @@ import { dataError, headLines, behind, type Head, type HeadLine } from './head.t
 const COORDINATE_BYTES = 4;
 const VALUE_BYTES = 2;
 /**
- * The probe refuses a file that lacks more entries than this. A smaller gap is found when the file is read, and
- * reported with its place.
+ * The probe rejects a file that is too small by more than this many entries. A smaller shortfall is found during
+ * parsing, and reported with its position.
  */
 const MISSING_MAX = 1 << 16;
 /** Number of rows per entry that a matrix may have, in addition to `limits.emptyRowsMax`. */
@@ -26,7 +26,7 @@ const MIRRORS = new Map<string | undefined, 1 | -1 | undefined>([
   ['skew-symmetric', -1],
 ]);
 
-/** The column, from 1, of word `n`, from 0, of a line. */
+/** The 1-based column of the 0-based word `n` in a line. */
 function wordColumn(text: string, n: number): number {
   const words = [...text.matchAll(/\S+/g)];
   return (words[n]?.index ?? text.trimEnd().length) + 1;
@@ -55,17 +55,17 @@ function readBanner(head: Head, line: HeadLine) {
   return { layout, pattern, ...(mirror !== undefined && { mirror }) } as const;
 }
 
-/** Number of values in an array file of a symmetric matrix: one half, which has no diagonal if it is skew-symmetric. */
+/** Number of values that an array file stores for a symmetric matrix: one triangle, without the diagonal if skew. */
 const halfOf = (size: number, mirror: 1 | -1) => (size * (size + mirror)) / 2;
 
-/** The range of a size in words, if a text is not in it. `areEntries`: the size counts entries, not rows or columns. */
+/** If `text` is not a valid size, describes the valid range. `areEntries`: it counts entries, not rows or columns. */
 export function brokenRange(text: string, areEntries: boolean): string | undefined {
   const [least, most] = areEntries ? [0, 2 ** 31 - 2] : [1, limits.columnsMax];
   const isIn = /^\d+$/.test(text) && Number(text) >= least && Number(text) <= most;
   return isIn ? undefined : `an integer from ${least} to ${most}`;
 }
 
-/** The shape behind a size line. Refuses a file that is too small for it, before memory is allocated for it. */
+/** Builds the shape from a size line. Rejects a file that is too small for those sizes before memory is allocated. */
 export function sized(head: Head, size: HeadLine, facts: Omit<MtxShape, 'sizeLine' | 'sizeText'>) {
   const { layout, rows, columns, entries } = facts;
   const shape: MtxShape = { ...facts, sizeLine: size.number, sizeText: size.text.trim() };

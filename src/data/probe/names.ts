@@ -1,4 +1,4 @@
-// Decides which of the first lines of a table have the names of its columns.
+// Decides which of the first lines of a table are its header.
 //
 //   2019,,2020,        groups, which tell equal names below them apart
 //   q1,q2,q1,q2        names
@@ -21,7 +21,7 @@ import { someOf } from '../lists.ts';
 
 export type Split = { readonly line: HeadLine; readonly cells: readonly string[] };
 
-/** True for 0 1 2 … or 1 2 3 …, perhaps behind an empty cell: names that a data frame generates. */
+/** True for 0 1 2 … or 1 2 3 …, optionally after an empty cell: the default column names of a data frame. */
 function countsUp(cells: readonly string[]): boolean {
   const numbers = cells[0] === '' ? cells.slice(1) : cells;
   const first = Number(numbers[0]);
@@ -38,10 +38,10 @@ const isYear = (cell: string) => /^(19|20)\d\d$/.test(cell);
 const isSmall = (text: string) => /^\p{Ll}/u.test(text);
 const distinct = (texts: readonly string[]) => new Set(texts.filter((text) => text !== '')).size;
 
-/** Fewest columns with a year or a date for a name. */
+/** Minimum number of columns named by a year or a date. */
 const PERIODS = 3;
 
-/** Columns of the years in a row that go up by the same step: 1990 1995 2000. */
+/** Indices of the cells that are evenly spaced, ascending years: 1990 1995 2000. */
 function yearColumns(cells: readonly string[]): readonly number[] {
   const columns = [...cells.keys()].filter((column) => isYear(cells[column]!));
   const years = columns.map((column) => Number(cells[column]));
@@ -50,7 +50,7 @@ function yearColumns(cells: readonly string[]): readonly number[] {
   return step > 0 && isEven && years.length >= PERIODS ? columns : [];
 }
 
-/** Columns with a year or a date for a name, and other numbers below it, as in country,1990,1991. */
+/** Columns that are named by a year or a date and hold other numbers, as in country,1990,1991. */
 function periodColumns([first = [], ...body]: Rows): ReadonlySet<number> {
   const years = yearColumns(first);
   if (years.length > 0 && !body.every((row) => yearColumns(row).length > 0)) return new Set(years);
@@ -66,7 +66,7 @@ function takenForNames(shown: string, what = 'names'): Judged {
   return { header: true, doubt };
 }
 
-/** Judges whether the first text of a column is its name: a single word, written in another way than most texts below. */
+/** Decides whether the first text of a single column is its name: one word, styled unlike most texts below it. */
 function judgeText(name: string, below: readonly string[]): Judged {
   const isAlike = (text: string) => !/\s/.test(text) && isSmall(text) === isSmall(name);
   const alike = below.filter(isAlike).length;
@@ -79,8 +79,8 @@ function judgeText(name: string, below: readonly string[]): Judged {
 }
 
 /**
- * Judges whether the first of `rows` has names, by the cells below it, column by column. `isUnnamed`: the training data had
- * none, so that texts over texts are a row.
+ * Decides whether the first of `rows` is a header, by comparing each cell with the column below it. `isUnnamed`: the
+ * training data had no header, so a line of texts above texts counts as a row.
  */
 export function judgeHeader(rows: Rows, names: readonly string[] = [], isUnnamed = false): Judged {
   const [first = [], ...body] = rows;
@@ -112,7 +112,7 @@ export function judgeHeader(rows: Rows, names: readonly string[] = [], isUnnamed
     else if (below.includes(cell)) values++;
     else if (new Set(below).size <= below.length / 2 || cell.length < 30) maybe++;
   }
-  // A text over numbers is a name, unless more cells of its line are values: then the text is a value, too.
+  // Text above numbers suggests a header, unless more cells of the line look like values.
   if (named > 0) {
     if (values <= named) return { header: true };
     const doubt = 'the first line has texts where the others have numbers';
@@ -131,8 +131,8 @@ export function judgeHeader(rows: Rows, names: readonly string[] = [], isUnnamed
 }
 
 /**
- * Number of a row's texts in columns of numbers; 0 if the row has a number in one of these columns, or fewer texts
- * than empty cells. `isName`: recognises texts.
+ * Counts the texts of `row` that sit above numeric columns. Returns 0 if it has a number above one of these, or more
+ * empty cells than texts. `isName` decides what counts as a text.
  */
 function textsOver(row: readonly string[], behind: Rows, isName = isText): number {
   if (behind.length < 2) return 0;
@@ -151,22 +151,22 @@ function textsOver(row: readonly string[], behind: Rows, isName = isText): numbe
 /** True if a row has units: texts where all later rows have numbers. */
 function areUnits(row: readonly string[], behind: Rows): boolean {
   const texts = textsOver(row, behind);
-  // One text in a row of values is a value: `Bob,unknown`.
+  // A single text among other values is not a unit: `Bob,unknown`.
   const others = row.filter(isFilled).length - texts;
   return texts > (others > 0 ? 1 : 0);
 }
 
-/** The second and third line of Orange: kinds of columns, and their roles. */
+/** The second and third header line of Orange files: column types and roles. */
 const KIND = /^(c|d|s|t|continuous|discrete|string|time)?$/;
 const ROLE = /^(class|meta|i|ignore|w|weight)?$/;
-/** The third line of Qualtrics has the ids of questions. */
+/** The third line of a Qualtrics export holds question ids. */
 const QUESTION_ID = /^(\{"ImportId":.*)?$/s;
 
-/** A line between names and rows, as databases print it. */
+/** A line of dashes between header and rows, as database clients print. */
 const RULE = /^[\s|+:=]*-{3,}[-\s|+:=]*$/;
 export const isRule = (row: readonly string[]): boolean => RULE.test(row.join('|'));
 
-/** Number of lines behind the names that say more of the columns: units, questions, or kinds. */
+/** Number of metadata lines after the header: units, questions or column types. */
 export function linesAbout([first = [], second = [], ...others]: Rows): number {
   const all = (row: readonly string[], form: RegExp) =>
     distinct(row) > 0 && row.every((cell) => form.test(cell));
@@ -176,7 +176,7 @@ export function linesAbout([first = [], second = [], ...others]: Rows): number {
   return areUnits(first, others) && areUnits(second, others) ? 2 : 0;
 }
 
-/** Names in two or three lines; undefined if the second line has units, or is a row. */
+/** Joins a header of two or three lines; undefined if the second line holds units or data. */
 function groupedNames([groups = [], names = [], ...below]: Rows) {
   if (groups.length !== names.length) return undefined;
   const [unit = [], ...behind] = below;
@@ -184,7 +184,7 @@ function groupedNames([groups = [], names = [], ...below]: Rows) {
   const body = hasUnits ? behind : below;
   if (textsOver(names, body, (cell) => isText(cell) || isYear(cell)) < 2) return undefined;
   let group = '';
-  // Only the first of merged cells has their text.
+  // Merged cells have their text only in the first cell, so fill to the right.
   const spread = groups.map((cell) => (group = cell === '' ? group : cell));
   const isWhole = !groups.includes('');
   const joined = names.map((name, column) => {
@@ -200,7 +200,7 @@ function groupedNames([groups = [], names = [], ...below]: Rows) {
   return distinct(found.names) > distinct(groups) ? found : undefined;
 }
 
-/** True if a line with one cell fewer has the names of all columns but the first, which names the rows. */
+/** True if the line `above`, which is one cell short, is the header of all columns except the row names. */
 export function namesBeside(above: Split, table: readonly Split[], columns: number): boolean {
   const [next] = table;
   if (next === undefined || above.line.number + 1 !== next.line.number) return false;
@@ -213,7 +213,7 @@ export function namesBeside(above: Split, table: readonly Split[], columns: numb
   return counts || next.cells.slice(1).some((cell) => isAmount(cell) || isDate(cell));
 }
 
-/** The names above `rows`, and how many of these have them. `others`: names from a comment above them. */
+/** Returns the column names, and how many leading `rows` they take (`skip`). `others`: names found in a comment. */
 export function findNames(rows: Rows, known: Known, others: readonly string[] = []) {
   const { header, names: likely = [] } = known;
   const doubts: string[] = [];

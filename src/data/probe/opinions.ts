@@ -1,4 +1,4 @@
-// Ratings in words, like and dislike, and codes for "not rated": what texts of a rating column mean.
+// Maps the texts of a rating column to numbers: words such as like and dislike, grades, stars, and "not rated" codes.
 import { truthValues } from '../../base/truths.ts';
 import { spellingsOf } from '../table/codes.ts';
 import { kindOf, isFilled } from './cells.ts';
@@ -43,13 +43,13 @@ const opinions: ReadonlyMap<string, number> = new Map([
   ),
 ]);
 
-/** True of opinions in words, of two kinds at least: `like` and `dislike`. */
+/** True if all cells are opinion words, with at least two different values: `like` and `dislike`. */
 export function areOpinions(cells: readonly string[]): boolean {
   const values = cells.filter(isFilled).map((cell) => opinions.get(cell));
   return !values.includes(undefined) && new Set(values).size > 1;
 }
 
-/** Grades of American schools, whose numbers are usual, too: B+ is 3.3. */
+/** American letter grades, with their usual grade points: B+ is 3.3. */
 const GRADE = /^[A-DF][+-]?$/;
 const grades = ['F', 'D', 'C', 'B', 'A'].flatMap((letter, value): Mark[] => [
   [letter, value],
@@ -63,7 +63,7 @@ const WRITTEN =
   /^([^\d\uff10-\uff19]*?)([\d\uff10-\uff19]{1,3}(?:[.,．][\d\uff10-\uff19]+)?)(½?)((?: ?\/ ?\d+| ?\p{L}[\p{L} ]*(?: \d+)?(?: \p{L}+)?)?)$/u;
 const SCALE = upTo(11);
 
-/** The ratings from 0 to 10, written like the given cell, such as 4/5; empty for a cell that is no rating. */
+/** All ratings from 0 to 10 in the notation of `cell`, such as 4/5; empty if the cell is not a rating. */
 function scaleOf(cell: string): readonly Mark[] {
   if (STARS.test(cell)) {
     const signs = [...cell.replaceAll('\ufe0f', '')];
@@ -80,7 +80,7 @@ function scaleOf(cell: string): readonly Mark[] {
   const [sign = '.'] = /[.,．]/.exec(number) ?? [];
   const written = (text: string) =>
     isWide ? text.replace(/\d/g, (c) => String.fromCharCode(c.charCodeAt(0) + 0xfee0)) : text;
-  // 1 star beside 2 stars
+  // Accept singular and plural: 1 star, 2 stars.
   const ends = [
     behind,
     behind.replace(/s$/, ''),
@@ -111,10 +111,10 @@ export function marksOf(cells: readonly string[], codes: readonly string[]): rea
   return [...(areAll && new Set(ends).size < 2 ? scales : []), ...unrated];
 }
 
-/** Least share of ratings that are 0 or -1 where these probably mean "not rated". */
+/** If at least this share of ratings is 0 or -1, that value probably means "not rated". */
 const unratedMin = 0.1;
 
-/** A doubt about ratings of 0 or -1 below a scale from 1 on: 8, 0, 7, 10. */
+/** Warns if 0 or -1 is common although the scale seems to start at 1: 8, 0, 7, 10. */
 export function unratedDoubts(cells: readonly string[]): readonly string[] {
   const ratings = cells.filter((cell) => kindOf(cell) === 'number').map(Number);
   for (const code of [0, -1]) {

@@ -18,13 +18,13 @@ import { hasOddQuotes, wrappingOf } from '../open/recognise.ts';
 import { headOf, withBytes } from '../bytes.ts';
 import type { Layout } from './layout.ts';
 
-/** Heads are tried shortest first; the last one holds the longest line there may be. */
+/** Head sizes to try, in order. The last one holds the longest allowed line. */
 const HEAD_BYTES = [64 * 1024, 1024 * 1024, limits.lineBytesMax + 64 * 1024];
 
-/** Last bytes of a file, where notes and totals may stand. */
+/** Size of the tail that is searched for notes and totals. */
 const TAIL_BYTES = 16 * 1024;
 
-/** Bytes of an image, 0 for a folder of images; undefined for other files. @throws ERR_DATA if it is no regular file */
+/** File size of an image, 0 for an image folder, else undefined. @throws ERR_DATA for other non-regular files */
 function imageBytes({ path, text, place = path, purpose, format = 'images' }: ProbeTask) {
   const mayBeImages = purpose === 'samples' && format === 'images';
   const stat = text === undefined ? statSync(place) : undefined;
@@ -100,12 +100,12 @@ const shapes: Record<
   },
 };
 
-/** The format of a file whose first megabytes are labels alone, or one line. */
+/** Fallback if even the longest head is inconclusive, because it has only labels or a single line. */
 function lastResort(head: Head, task: ProbeTask): Found {
   return task.purpose === 'corpus' ? { format: 'text' } : tableEvidence(head, task);
 }
 
-/** The shape; an error names the format that was assumed. */
+/** Finds the shape for a format. Adds the assumed format to any data error. */
 function shapedBy(head: Head, found: Found, task: ProbeTask) {
   try {
     return shapes[found.format](head, task);
@@ -115,7 +115,7 @@ function shapedBy(head: Head, found: Found, task: ProbeTask) {
   }
 }
 
-/** A table whose records may go over several lines is read as wrapped text. */
+/** Asks for a rewrite of the text if the table has quoted fields that the parsers cannot read. */
 function quotedText({ shape }: Probe, head: Head, task: ProbeTask): Wrapped | undefined {
   // In ratings, a quote that is never closed spoils its own line only.
   const isWrapped =
@@ -153,7 +153,7 @@ export function examineFile(task: ProbeTask): Examined | Wrapped {
   throw errorAt(path, 1, 1, rule, 'a longer one');
 }
 
-/** Detects the format of the file, or its wrapping. @throws ERR_DATA if it is empty, unreadable or has a wrong header */
+/** Detects a file's format or wrapping. @throws ERR_DATA if it is empty, unreadable or has a wrong header */
 export function probe(task: ProbeTask): ResultOf<ProbeTask> {
   const found = examineFile(task);
   if ('wrapping' in found) return { kind: 'wrapped', ...found };

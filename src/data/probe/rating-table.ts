@@ -1,5 +1,5 @@
-// A table with a row for each user and a column for each item, as pandas.pivot_table writes it and spreadsheets have
-// it: a layer (layout.ts) makes lines of ratings of it.
+// Detects a rating matrix, with a row per user and a column per item, as from pandas.pivot_table or a spreadsheet.
+// Builds the layer (layout.ts) that unpivots it to one rating per line.
 //
 //   user,Dune,Emma,Ulysses          item,user,rating…
 //   ann,5,,1
@@ -14,18 +14,18 @@ import { isTotalName } from './below.ts';
 import { upTo } from '../lists.ts';
 
 /**
- * Fewest columns of items, and fewest columns of a table without names: a line of ratings may have a time and other
- * fields.
+ * Minimum number of item columns, and minimum number of columns if there is no header. A narrower table may be one
+ * rating per line, with a timestamp and other fields.
  */
 const [itemsMin, namelessMin] = [3, 8];
-/** In a table without names, numbers from here on are ids, not ratings. */
+/** In a table without a header, numbers this large are ids, not ratings. */
 const namelessMost = 1000;
-/** Codes of "not rated" among small numbers: Jester's jokes have 99. */
+/** Common "not rated" codes among small ratings. The Jester data set uses 99. */
 const codes = ['99', '999', '-99', '-999', '-1'];
 
 const isRating = (cell: string) => isAmount(cell) || !isFilled(cell);
 
-/** The first line has names, though its items may be numbers: `name,1,2,3`. */
+/** True if the first line is the header of a rating matrix, even if the items are numbers: `name,1,2,3`. */
 export function beginsTable([first = [], ...rows]: Rows): boolean {
   const [corner = '', ...items] = first;
   const isNamed = candidates('user', [corner]).best.length > 0;
@@ -33,7 +33,7 @@ export function beginsTable([first = [], ...rows]: Rows): boolean {
   return isNamed && items.length >= itemsMin && differ && rows.length > 0 && areRatings(rows);
 }
 
-/** True if all columns but the first have numbers and blanks, and no times. */
+/** True if all columns but the first hold only empty cells and numbers below `most`, which excludes timestamps. */
 function areRatings(rows: Rows, most = timesFrom): boolean {
   const cells = rows.flatMap((row) => row.slice(1));
   return cells.every(isRating) && cells.every((cell) => !(Math.abs(Number(cell)) >= most));
@@ -45,13 +45,13 @@ function sideOf(names: readonly string[]): 'user' | 'item' | undefined {
     (role) => candidates(role, names).best,
   );
   if (names.some(isVisit) && items!.length > 0) return undefined;
-  // Items of a table may be called "Game" or "Book", as films are; in lines of ratings only one column names items.
+  // A matrix may have items titled "Game" or "Book". With one rating per line, only one column has such a name.
   if (ratings?.length === 1 && (items?.length === 1 || users?.length === 1)) return undefined;
   if (users?.includes(0)) return items?.length === 1 ? undefined : 'user';
   return items?.length === 1 && items[0] === 0 ? 'item' : 'user';
 }
 
-/** The code for "not rated", besides blanks; undefined if there is none, as for thumbs of 1 and -1. */
+/** Guesses the "not rated" code; undefined if no code stands out, as with thumbs up and down of 1 and -1. */
 function unknownCode(cells: readonly string[]): string | undefined {
   const known = cells.filter((cell) => kindOf(cell) === 'number');
   return codes.find((code) => {
@@ -77,7 +77,7 @@ function requireClear({ path }: Head, cells: readonly string[]): void {
   throw new SystemError('ERR_DATA', `${rule}; ${next}`);
 }
 
-/** The table without a first column of times, which forms have. */
+/** Drops a first column of timestamps, which exports of online forms have. */
 function withoutTimes({ names, rows, ...dialect }: Dialect): Dialect & { readonly left: number } {
   const hasTimes =
     rows.length > 0 && rows.every(([cell = '']) => kindOf(cell) === 'date' || isMoment(cell));
@@ -87,7 +87,7 @@ function withoutTimes({ names, rows, ...dialect }: Dialect): Dialect & { readonl
   return { ...dialect, columns, names: others(names), rows: rows.map(others), left };
 }
 
-/** Share of the ratings that may be left out because they are no numbers. */
+/** Maximum share of non-numeric ratings that may be skipped. */
 const wrongMax = 0.01;
 
 type Pivot = {
@@ -139,8 +139,8 @@ function unpivot(
 }
 
 /**
- * The layer for the table; undefined when lines are ratings. `said`: codes of missing values that the user named, or
- * none where zeros do not matter.
+ * Returns the layer for a rating matrix; undefined if each line is one rating. `said`: the missing-value codes that the
+ * caller has fixed. If it is undefined, they are guessed.
  */
 export function ratingsPivot(
   head: Head,

@@ -15,7 +15,7 @@ import { beginsTable, ratingsPivot } from './rating-table.ts';
 import { findRoles, hasRoles, isCountName, timeOf } from './roles.ts';
 
 const LINES = 200;
-/** Most lines above the names. */
+/** Maximum number of title lines above the header. */
 const TITLES = 4;
 /** Replaces `::` in the lines, as a delimiter is one character. */
 const COLONS = '\u0001';
@@ -30,13 +30,13 @@ function hasColons(lines: readonly HeadLine[]): boolean {
   return rows.length > 0 && rows.every(({ text }) => /[^:]::[^:]/.test(text));
 }
 
-/** True if the first line has no number above a column of numbers. As a row it would lack its rating, so it has names. */
+/** True if the first line has no numbers, but a column below it is numeric. Such a line must be a header. */
 function isAboveNumbers([first = [], ...rows]: readonly (readonly string[])[]): boolean {
   if (rows.length === 0 || first.some(isNumeric)) return false;
   return first.some((_, column) => rows.every((row) => isNumeric(row[column] ?? '')));
 }
 
-/** The dialect, as for any table, but for the line of names: usual names of ratings decide on it. */
+/** Detects the dialect as for any table, but recognises the header by the usual column names of ratings. */
 function dialectOf(lines: readonly HeadLine[], known: Known): Dialect {
   const dialect = readDialect(lines, known);
   if (known.header !== undefined) return dialect;
@@ -50,17 +50,17 @@ function dialectOf(lines: readonly HeadLine[], known: Known): Dialect {
     const header = hasRoles(rows[0] ?? []) || isAboveNumbers(rows) || beginsTable(rows);
     return header ? readDialect(lines, { ...known, header }) : dialect;
   }
-  // A line that names a user and an item has names for sure.
+  // A line that names a user column and an item column is certainly a header.
   if (hasRoles(names)) return readDialect(lines, { ...known, header: true });
   if (beginsTable([names, ...rows])) return dialect;
-  // 1,2,3 is a rating and `alice,Dune` a pair; names stand above numbers.
+  // Both 1,2,3 and `alice,Dune` are data. Only text above a column of numbers is a header.
   const overNumbers = names.some(
     (name, at) => name !== '' && !isNumeric(name) && cellsAt(rows, at).some(isNumeric),
   );
   return overNumbers ? dialect : readDialect(lines, { ...known, header: false });
 }
 
-/** Tabs that align columns, two or three at once, separate as blanks do. */
+/** True if repeated tabs are used to align columns. They are then treated as whitespace. */
 function isAligned({ delimiter, rows }: Dialect): boolean {
   return delimiter === '\t' && rows.length > 1 && rows.every((row) => row[1] === '');
 }
@@ -71,7 +71,7 @@ function rowsOf({ text, bytes }: Head, lines: readonly HeadLine[]): number {
   return (bytes / Math.max(read, 1)) * lines.length;
 }
 
-/** Largest span of integer ids: each id in the span takes a row of the model, used or not. */
+/** Maximum range of integer ids that are used directly. Every id in the range takes a model row, used or not. */
 export function spanMax(ratings: number): number {
   return Math.max(limits.idSpan, 4 * ratings);
 }
@@ -112,8 +112,8 @@ function readLines(found: readonly HeadLine[], task: ProbeTask) {
 type Read = ReturnType<typeof readLines>;
 
 /**
- * A table whose lines are not one rating each; undefined for other tables. Options that name columns are for such
- * lines.
+ * The layout of a table that does not have one rating per line, else undefined. Options that name columns rule out
+ * baskets and rating matrices.
  */
 function severalIn(head: Head, { dialect, colons, lines }: Read, task: ProbeTask) {
   if (colons) return undefined;
@@ -142,7 +142,7 @@ function lineShape(head: Head, read: Read, task: ProbeTask): RatingsShape {
   const { dialect, colons, lines } = read;
   const { delimiter, names, rows, doubts } = dialect;
   const { roles = {}, usual = {}, unknown } = task;
-  // The names give the number of columns: a row with more has a separator in a text.
+  // The header sets the number of columns. A row with more has a separator inside a text.
   const fields = names.length > 0 ? names.length : dialect.columns;
   const line = lines[0]?.number ?? 1;
   if (fields < 2) {

@@ -1,5 +1,5 @@
-// Decides which columns of a file of ratings are the user, the item and the rating: by the options, then by usual
-// names of such columns, in many languages.
+// Decides which columns of a rating file are the user, the item and the rating: from the options, else from common
+// column names in many languages.
 import { SystemError } from '../../base/errors.ts';
 import type { RatingNames } from '../dataset.ts';
 import { quoted, errorAt } from '../parse/codes.ts';
@@ -15,7 +15,7 @@ export type TableHead = {
   /** Number of the line that messages point at. */
   readonly line: number;
   readonly columns: number;
-  /** Empty without a line of names. */
+  /** Column names; empty if there is no header. */
   readonly names: readonly string[];
   readonly rows: readonly (readonly string[])[];
 };
@@ -46,16 +46,16 @@ const things = [
 ]
   .map(bare)
   .join('|');
-/** A visit or a purchase stands for the person where no column has people. */
+/** Names for a session or an order, which serves as the user if there is no user column. */
 const visits = [
   'session|visit|order|invoice|basket|cart|transaction|receipt|purchase|playlist|bestellung|auftrag',
   'rechnung|warenkorb|beleg|bon|sitzung|commande|facture|panier|ticket|pedido|factura|cesta|ordine',
   'fattura|carrello|bestelling|factuur|winkelwagen',
 ].join('|');
-/** Names that may mean a group of items. Such a column has the items only if no other column does. */
+/** Names that may mean a group of items. Such a column is the item only if there is no other candidate. */
 const groups =
   /^(category|tag|page|website|place|venue|show|album|artist|series|game|app|article|gift|store|shop)/;
-/** Names of columns that have no opinion on an item. */
+/** Names of status columns, whose values are not opinions of an item. */
 const states = /^(event|action|type|status|country|currency|premium|paid|returned|online|member)/;
 const codes = 'id|ids|nr|no|num|number|nummer|key|code|uuid|guid|hash|idx|index';
 /** Words for a number in front of a noun, as in Romance languages: N° client, code article. */
@@ -75,7 +75,7 @@ const counts = [
   .join('|');
 const amounts = `values?|amount|weight|frequency|times|wert|valeur|valor|${counts}`;
 
-/** The names of each role, surest first: `movieId` is the item, though there is a `title`, too. */
+/** Name patterns for each role, most reliable first: `movieId` wins over `title` as the item. */
 const patterns: Readonly<Record<Role, readonly RegExp[]>> = {
   user: [
     new RegExp(`^((${people})s?(${codes})|${numberOf}(${people})|kdn?(nr|nummer)|uid|userid)$`),
@@ -96,7 +96,7 @@ const patterns: Readonly<Record<Role, readonly RegExp[]>> = {
   ],
 };
 
-/** `User-ID`, `user_id:token`, `Benützer` and `Score (0-5)` in the form of the patterns. */
+/** Normalizes a name for matching against the patterns: `User-ID`, `user_id:token`, `Benützer`, `Score (0-5)`. */
 export function plain(name: string): string {
   const known = name.replace(
     /:(token|float|token_seq|float_seq)$|(?<=\S)\s*[([][^()[\]]*[)\]]\s*$/,
@@ -113,7 +113,7 @@ export const isCountName = (name: string): boolean => new RegExp(`^(${counts})$`
 
 export const isVisit = (name: string): boolean => patterns.user.at(-1)!.test(plain(name));
 
-/** Columns for a role: `best` have its surest names, `others` less sure ones. */
+/** Candidate columns for a role: `best` match the most reliable pattern that matches at all, `others` later ones. */
 export function candidates(role: Role, names: readonly string[]) {
   const found = patterns[role].map((pattern) => where(names, (name) => pattern.test(plain(name))));
   const [best = [], ...others] = found.filter((columns) => columns.length > 0);
@@ -154,14 +154,16 @@ function isNumeric({ rows }: TableHead, column: number): boolean {
   return cells.length > 0 && cells.every(isAmount);
 }
 
-/** Columns that are neither user, item nor rating in any place. */
+/** Names of auxiliary columns, which are never guessed to be the user, item or rating. */
 const beside = new RegExp(
   '^(unnamed\\d*|timestamp|unixtimestamp|unixreviewtime|reviewtime|time|date|datetime|day|datum|zeit' +
     '|year|genres?|categor(y|ies)|kategorie|type|status|currency|comments?|reviews?|reviewtext|summary|text|tags?' +
     '|price|helpful|country|age|sex|reordered|\\w*(order|position|sequence))$',
 );
 
-/** Columns with numbers among some with the names of ratings; else the column that has opinions in words. */
+/**
+ * Narrows the rating candidates `open` to the numeric ones. If none has digits, looks for a column of opinion words.
+ */
 function ratingsAmong(head: TableHead, open: readonly number[]): readonly number[] {
   const { names, rows } = head;
   const numeric = open.filter((column) => isNumeric(head, column));
@@ -174,7 +176,7 @@ function ratingsAmong(head: TableHead, open: readonly number[]): readonly number
   return opinions.length === 1 ? opinions : open;
 }
 
-/** Assigns roles by names, and the last role if one column is left. */
+/** Assigns roles by column name, then guesses the remaining ones by elimination or by position. */
 function byNames(head: TableHead, found: Map<Role, number>, notes: string[]): void {
   const { names, path } = head;
   const taken = () => new Set(found.values());
@@ -182,7 +184,7 @@ function byNames(head: TableHead, found: Map<Role, number>, notes: string[]): vo
     if (found.has(role)) continue;
     const { best, others } = candidates(role, names);
     const open = best.filter((column) => !taken().has(column));
-    // A `note` may be a rating or a text.
+    // The name alone may not decide: `category` may be a group of items, and `note` a rating or a text.
     const single = open.filter((at) => role !== 'item' || !groups.test(plain(names[at]!)));
     const free = role === 'rating' ? ratingsAmong(head, open) : single.length === 1 ? single : open;
     if (free.length > 1) {
@@ -213,7 +215,7 @@ function byNames(head: TableHead, found: Map<Role, number>, notes: string[]): vo
   if (role !== undefined && open.length === 1 && left.length === 1 && column !== undefined) {
     if (role !== 'rating' || isNumeric(head, column)) guess(role, column);
   } else if (places) {
-    // Names without a known meaning, in the usual order.
+    // The names are unknown, so assume the usual order: user, item, rating.
     for (const each of open) {
       const at = roles.indexOf(each);
       if (left.includes(at) && (each !== 'rating' || isNumeric(head, at))) guess(each, at);
@@ -226,10 +228,10 @@ function byNames(head: TableHead, found: Map<Role, number>, notes: string[]): vo
 
 const times =
   /^(unix)?(time(stamp)?s?|date(time)?s?|(review|rating|event)(time|date)|(created|updated|rated|played|viewed)(at|on)?|ts|day|datum|zeit)$/;
-/** Smallest number that is a time, in seconds since 1970 (March 1973): no rating is as large. */
+/** Numbers from here on are taken for Unix timestamps (March 1973); no rating is this large. */
 export const timesFrom = 1e8;
 
-/** The column with the time of a rating: by its name, else by numbers as large as times. */
+/** The timestamp column, or −1. It is found by name or, without a header, by the size of its numbers. */
 export function timeOf({ names, columns, rows }: TableHead, roles: RatingColumns): number {
   const taken = new Set(Object.values(roles));
   const free = upTo(columns).filter((c) => !taken.has(c));
@@ -239,7 +241,7 @@ export function timeOf({ names, columns, rows }: TableHead, roles: RatingColumns
   return free.find(isTime) ?? -1;
 }
 
-/** True for a column that may have ratings: numbers that are no times, or ratings in words and signs. */
+/** True if a column may hold ratings: numbers too small for timestamps, or ratings in words or symbols. */
 function mayRate(head: TableHead, column: number): boolean {
   const cells = cellsAt(head.rows, column);
   return isNumeric(head, column)
@@ -248,8 +250,8 @@ function mayRate(head: TableHead, column: number): boolean {
 }
 
 /**
- * Gives the open roles the free columns in the usual order: user, item, rating. The name of the item, or what its user did,
- * may stand before the rating.
+ * Assigns the remaining roles to free columns in the usual order: user, item, rating. Columns that cannot be ratings,
+ * such as an item's title or an action, are skipped for the rating.
  */
 function byPlace(head: TableHead, found: Map<Role, number>): void {
   for (const role of roles) {
@@ -263,9 +265,8 @@ function byPlace(head: TableHead, found: Map<Role, number>): void {
 }
 
 /**
- * The columns of a file. `said`: names that options give; `usual`: names in the training data. @throws ERR_DATA if
- * the names are ambiguous, with the options that decide; ERR_CONFIG if an option names a column that the file does
- * not have
+ * Finds the user, item and rating columns. `said`: names from the options; `usual`: names in the training data.
+ * @throws ERR_DATA if the names are ambiguous; ERR_CONFIG if an option names a column that the file does not have
  */
 export function findRoles(
   head: TableHead,

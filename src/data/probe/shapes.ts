@@ -13,7 +13,7 @@ export const formats = [
 ] as const;
 export type Format = (typeof formats)[number];
 
-/** Form of a file, from the command line to the parser: what is undefined is found in the first lines. */
+/** Format options of a file, passed from the command line to the parser. Undefined fields are auto-detected. */
 export type FileForm = {
   readonly format?: Format | undefined;
   /** One ASCII character between the cells of a line; ' ' stands for any run of blanks. */
@@ -27,35 +27,35 @@ export type CsvShape = {
   /** A byte; 32 stands for any run of blanks. */
   readonly delimiter: number;
   readonly fields: number;
-  /** Distinct names of the columns (column-names.ts), '' for a column without one; empty without a header line. */
+  /** Unique column names (`distinctNames` in csv.ts), '' for an unnamed column; empty without a header. */
   readonly names: readonly string[];
-  /** The names as they stand in the header line. */
+  /** The names exactly as written in the header. */
   readonly headings: readonly string[];
   readonly hasHeader: boolean;
-  /** A byte that begins lines which are no rows; 0: none. */
+  /** The byte that starts a comment line; 0 if the file has no comments. */
   readonly comment: number;
-  /** Columns that have more than plain numbers in the first rows. */
+  /** Columns whose first rows are not all plain numbers. */
   readonly texts: readonly number[];
-  /** Columns that may count the rows: whole numbers that go up in the first ones. */
+  /** Columns that may be a row index: integers that ascend in the first rows. */
   readonly rising?: readonly number[];
-  /** Columns of measurements, which are no classes: numbers with fractions. */
+  /** Columns with fractional numbers: measurements rather than classes. */
   readonly measured?: readonly number[];
-  /** Some of the first cells are no plain numbers for sure: 1.234 between semicolons, and codes such as -999. */
+  /** Some of the first cells are ambiguous numbers: 1.234 between semicolons, or codes such as -999. */
   readonly unclear?: true;
-  /** Assumptions, with the option that decides. */
+  /** Warnings about guesses, each with the option that overrides it. */
   readonly doubts: readonly string[];
-  /** Note on totals below the table, which get predictions like rows. */
+  /** Warning that totals below the table get predictions like ordinary rows. */
   readonly totals?: readonly string[];
-  /** Documents: number of the column with the longest texts; −1 where lines differ. */
+  /** Documents: index of the column with the longest texts; −1 if the lines differ in their number of fields. */
   readonly longest?: number;
-  /** Documents whose columns are words: numbers of the columns with names and labels; −1: none. */
+  /** Documents as word counts: indices of the name column and the label column; −1 if absent. */
   readonly counts?: { readonly name: number; readonly label: number };
 };
 export type MtxShape = {
   readonly kind: 'mtx';
   readonly layout: 'coordinate' | 'array';
   readonly pattern: boolean;
-  /** For a symmetric matrix whose file has one half: the other half is the same, or its negative. */
+  /** Set if the file stores one triangle: 1 for a symmetric matrix, −1 for a skew-symmetric one. */
   readonly mirror?: 1 | -1;
   readonly rows: number;
   readonly columns: number;
@@ -63,8 +63,8 @@ export type MtxShape = {
   readonly sizeLine: number;
   readonly sizeText: string;
   /**
-   * For files without sizes: the entries determine the sizes. These numbers of the first line are the sizes after all
-   * if the entries behind it fit them; the data then begins at `dataAt`.
+   * Set if the file seems to have no size line, so the sizes come from the entries. Holds the numbers of the first
+   * line. If the other entries fit within them, that line is the size line after all, and the data starts at `dataAt`.
    */
   readonly unsized?: Pick<MtxShape, 'rows' | 'columns' | 'entries'> &
     Pick<Probe, 'dataAt' | 'dataLine'>;
@@ -74,7 +74,7 @@ export type MtxShape = {
 export type Shift = { readonly row: 0 | 1; readonly column: 0 | 1 };
 /** First field of a line of counts: nothing, a label, or the number of its pairs (lda-c). */
 export type BagShape = { readonly kind: 'bags'; readonly head: 'none' | 'label' | 'terms' };
-/** Fields of ratings, numbered from 0; rating −1: the file has pairs alone. */
+/** 0-based indices of the fields of a rating. `rating` is −1 if the file has only user-item pairs. */
 export type RatingColumns = {
   readonly user: number;
   readonly item: number;
@@ -84,19 +84,19 @@ export type RatingsShape = {
   readonly kind: 'ratings';
   /** A byte; 32 stands for any run of blanks, 58 for `::`. */
   readonly delimiter: number;
-  /** A byte that begins lines which are comments; 0: none. */
+  /** The byte that starts a comment line; 0 if the file has no comments. */
   readonly comment: number;
   readonly fields: number;
-  /** Empty without a line of names. */
+  /** Column names; empty if there is no header. */
   readonly names: readonly string[];
   readonly columns: RatingColumns;
   /** Field with the time of a rating; −1: none. */
   readonly time: number;
-  /** Texts of the ratings' field that are no numbers, or mean "not rated". */
+  /** Values of the texts in the rating field that are not numbers, or that mean "not rated". */
   readonly marks: readonly Mark[];
-  /** Assumptions with a plausible alternative. */
+  /** Warnings about guesses that could be wrong. */
   readonly notes: readonly string[];
-  /** User, item, rating in this order, and all examined ids are small integers. */
+  /** The fast parser applies: the order is user, item, rating, and all sampled ids are small integers. */
   readonly plain: boolean;
 };
 export type IdxShape = {
@@ -110,16 +110,16 @@ export type Probe = {
   readonly path: string;
   readonly bytes: number;
   readonly format: Format;
-  /** Evidence for the format; absent when it was asked for. */
+  /** Evidence for the detected format; absent if the user named the format. */
   readonly evidence?: string;
-  /** The table was made of a folder with a text in each file. */
+  /** The table was built from a folder of text files. */
   readonly isTexts?: boolean;
   /** Notes on ignored parts of the first lines. */
   readonly notes?: readonly string[];
   readonly dataAt: number;
   /** 1-based number of the line that begins at dataAt. */
   readonly dataLine: number;
-  /** First byte behind a table that ends before its file does. */
+  /** Byte offset at which the table ends, if that is before the end of the file. */
   readonly endsAt?: number;
   readonly shape?: CsvShape | MtxShape | IdxShape | BagShape | RatingsShape;
 };

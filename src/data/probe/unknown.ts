@@ -6,10 +6,10 @@ import { DELIMITERS, isOneColumn, usualCells } from './delimiter.ts';
 import { sortLines } from './dialect.ts';
 import { dataError, headLines, tableLines, type Detected, type Head } from './head.ts';
 
-/** Number of lines by which formats of other programs are recognised, and characters of each. */
+/** Sample for detecting other programs' formats: number of lines, and characters per line. */
 const FOREIGN_LINES = 20;
 const SHOWN = 2000;
-/** Share of lines that must have the same number of fields, by separator: blanks separate words too. */
+/** Minimum share of lines with the same number of fields. It is higher for spaces, which also occur in prose. */
 const EVEN_SHARE = 0.5;
 const EVEN_WORDS = 0.8;
 /** Fewer lines than these are too little evidence for a format. */
@@ -70,7 +70,7 @@ const WABBIT_LABEL = /^\s*(([+-]?\d[\d.]*(:[\d.]+)*\s+)+'?[^\s|]*)?$/;
 const WABBIT_VALUE = /(^|[\s|])[^\s:|]*[^\s:|\d.][^\s:|]*:[+-]?\.?\d[\d.e+-]*(?=\s|$)/i;
 const WABBIT_NUMBERS = /^\S*( +\d+:[+-]?\.?\d[\d.e+-]*){2,}\s*$/i;
 
-/** `1 |house size:2 old |street name`: a label, and features by name in name spaces. */
+/** True for Vowpal Wabbit's format, a label and named features in namespaces: `1 |house size:2 old |street name`. */
 function isWabbit(lines: readonly string[]): boolean {
   const bars = lines.map((line) => line.indexOf('|'));
   if (!lines.every((line, i) => bars[i]! >= 0 && WABBIT_LABEL.test(line.slice(0, bars[i])))) {
@@ -112,7 +112,7 @@ export function refuseForeign(head: Head): void {
   throw dataError(head, lines[0], 1, rule, quoted(texts[0] ?? ''));
 }
 
-/** Lines that have the most common number of fields, if these are enough for a table. */
+/** The most common number of fields, and how many lines have it; zeros if too few do for a table. */
 function evenLines(lines: readonly string[], delimiter: string) {
   const has = (line: string) => delimiter === ' ' || line.includes(delimiter);
   const rows = lines.map((line) => (has(line) ? splitCells(line, delimiter) : [line]));
@@ -122,7 +122,7 @@ function evenLines(lines: readonly string[], delimiter: string) {
   });
   const { cells: fields, share } = usualCells(tables);
   const count = Math.round(share * tables.length);
-  // Names may be one fewer than cells: the column that names the rows has none.
+  // The header may be one cell short, because a column of row names has no name.
   const names = count > 1 && rows[0]?.length === fields - 1 ? 1 : 0;
   const least = (delimiter === ' ' ? EVEN_WORDS : EVEN_SHARE) * (lines.length - names);
   return count >= least ? { fields, lines: count } : { fields: 0, lines: 0 };

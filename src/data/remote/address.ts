@@ -1,5 +1,5 @@
-// Addresses in the place of paths: https://host/data.csv, s3://bucket/folder/data.csv. Their secrets stay out of
-// everything that people or files get to see.
+// Addresses are URLs given instead of paths: https://host/data.csv, s3://bucket/folder/data.csv. Their credentials are
+// removed from everything that is shown or written.
 import { resolve } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
 import type { RemoteFile } from './file.ts';
@@ -7,23 +7,23 @@ import type { RemoteFile } from './file.ts';
 /** Files at addresses, by their names in messages. */
 export type RemoteFiles = ReadonlyMap<string, RemoteFile>;
 
-/** Place on this host of the file at a path. */
+/** Local path of a file: its local copy if it is remote, else `path` itself. */
 export const placeAt = (remote: RemoteFiles | undefined, path: string): string =>
   remote?.get(path)?.place ?? path;
 
-/** A scheme has two letters at least: a drive of Windows has one. */
+/** A scheme needs at least two letters, to tell it from a Windows drive. */
 const addressStart = /^[a-z][a-z\d+.-]+:\/\//i;
 
 export const isAddress = (path: string): boolean => addressStart.test(path);
 
 export const isS3 = (address: string): boolean => /^s3:\/\//i.test(address);
 
-/** The path from the root on; an address has it already. */
+/** Makes a path absolute; an address is returned unchanged. */
 export const absolutePath = (path: string): string => (isAddress(path) ? path : resolve(path));
 
 /**
- * The address without user, password and query: these may be its key. A key of S3 may have a question mark in it, and
- * has no query. Other paths stay as they are.
+ * Strips the user, password and query from an address, since they may be secret. An S3 address has no query, and its
+ * key may contain a question mark, which is kept. Local paths are returned unchanged.
  */
 export function shownAddress(address: string): string {
   if (!isAddress(address)) return address;
@@ -31,7 +31,7 @@ export function shownAddress(address: string): string {
   return isS3(open) ? open : open.replace(/[?#][^]*$/, '');
 }
 
-/** A text, such as an argument of a command line, with its addresses as they are shown. */
+/** Strips the secrets from all addresses in a text, such as a command-line argument. */
 export const withoutSecrets = (text: string): string =>
   text.replace(/\b[a-z][a-z\d+.-]+:\/\/\S+/gi, shownAddress);
 

@@ -1,4 +1,4 @@
-// Requests to the server of one address. After a passing failure, the caller goes on where the answer broke off.
+// HTTP requests to the server of one address, with retries. After a transient failure the caller can resume.
 import { randomInt } from 'node:crypto';
 import { createReadStream, readFileSync } from 'node:fs';
 import http, { type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
@@ -21,9 +21,9 @@ export type Reply = {
 export type Ask = {
   readonly method: 'GET' | 'PUT' | 'DELETE';
   readonly headers?: Readonly<Record<string, string>>;
-  /** The answer that there is no such file is one to use. */
+  /** Return a 404 or 410 response to the caller instead of throwing. */
   readonly mayLack?: boolean;
-  /** File that is sent. */
+  /** File to upload. */
   readonly content?: { readonly place: string; readonly bytes: number };
 };
 
@@ -31,14 +31,15 @@ export type Connection = {
   /** The address in messages. */
   readonly name: string;
   /**
-   * Sends requests until `use` has what it needs of an answer. It may ask for another part each time, and reports
-   * what has arrived. @throws ERR_DATA for a refusal, or when nothing comes any more; ERR_CONFIG if a file was sent
+   * Retries a request until `use` succeeds on the response. `ask` is called for each attempt, so it can resume with
+   * another range. `use` reports received bytes to `patience`.
+   * @throws ERR_DATA if the server refuses or retries run out; ERR_CONFIG instead for PUT and DELETE
    */
   send<T>(ask: () => Ask, use: (reply: Reply, patience: Patience) => Promise<T>): Promise<T>;
   close(): void;
 };
 
-/** An answer that another request may improve on. */
+/** A transient failure, worth a retry. */
 class PassingError extends Error {
   readonly askedMs: number | undefined;
 
@@ -49,7 +50,7 @@ class PassingError extends Error {
 }
 
 const passing = new Set([408, 425, 429, 500, 502, 503, 504]);
-/** Errors of a name, a port or a certificate: they do not pass while somebody waits. */
+/** DNS, port and certificate errors: a retry does not help. */
 const lasting =
   /^(ENOTFOUND|ECONNREFUSED|ERR_INVALID|ERR_TLS|CERT_|UNABLE_|SELF_SIGNED|DEPTH_ZERO)/;
 
@@ -57,7 +58,7 @@ const codeOf = ({ method }: Ask) => (method === 'GET' ? 'ERR_DATA' : 'ERR_CONFIG
 
 const textAt = (path: string) => attempt(() => readFileSync(path, 'utf8')) ?? '';
 
-/** Name that S3 gives to the reason of a refusal. Other parts of its text may have secrets. */
+/** Extracts only the error code from an S3 error body; the rest may contain secrets. */
 async function reasonIn(body: IncomingMessage): Promise<string> {
   let text = '';
   for await (const piece of body as AsyncIterable<Buffer>) {
@@ -68,7 +69,7 @@ async function reasonIn(body: IncomingMessage): Promise<string> {
   return code === undefined ? '' : ` ${code}`;
 }
 
-/** @throws ERR_ABORTED, or what the request met with, if it is final */
+/** Returns an error that may be retried. @throws ERR_ABORTED if aborted; rethrows a `SystemError`, which is final */
 function passedOver(thrown: unknown, signal: AbortSignal): Error {
   if (signal.aborted) throw new SystemError('ERR_ABORTED', 'loading was aborted by its signal');
   const error = thrown instanceof Error ? thrown : new Error(String(thrown));
@@ -82,7 +83,7 @@ type Link = {
   readonly silenceMs: number;
 };
 
-/** Sends one request, and returns the beginning of its answer. */
+/** Sends one request, and resolves when the response headers arrive. */
 async function request(
   { method, headers = {}, content }: Ask,
   target: Target,
@@ -94,7 +95,7 @@ async function request(
   return new Promise((resolve, reject) => {
     const options = {
       method,
-      // Not signed: gateways before a bucket write it anew.
+      // Not signed, because gateways in front of a bucket rewrite this header.
       headers: { 'accept-encoding': 'identity', ...signed.headers },
       agent: agents[isPlain ? 'http:' : 'https:'],
       signal,
@@ -112,7 +113,7 @@ async function request(
 }
 
 function openAgents(): Link['agents'] {
-  // Node asks its own agent alone to take HTTPS_PROXY and the like.
+  // Node applies HTTPS_PROXY and similar variables only to its global agent, so pass them on.
   const proxyEnv = process.env['NODE_USE_ENV_PROXY'] === '1' ? process.env : undefined;
   const settings = { keepAlive: true, maxSockets: limits.remoteConnections, proxyEnv };
   return { 'http:': new http.Agent(settings), 'https:': new https.Agent(settings) };
@@ -128,7 +129,7 @@ export function openConnection(
   let hasAnswered = false;
   const agents = openAgents();
 
-  /** An answer that is neither a redirect nor a refusal. */
+  /** Sends a request and follows redirects. Throws on an error status. */
   async function answered(ask: Ask): Promise<Reply> {
     for (let redirects = 0; ; redirects++) {
       const reply = await request(ask, target, {

@@ -1,5 +1,5 @@
-// Finds how requests to S3 are signed, where Amazon's own tools find it: environment variables, then the profile in
-// ~/.aws. Nobody else is asked: roles of containers and machines come through `aws configure export-credentials`.
+// Finds S3 credentials as the AWS tools do: in environment variables, then in the profile in ~/.aws. No metadata
+// service is queried; container and instance roles need `aws configure export-credentials`.
 import { join } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
 
@@ -15,9 +15,9 @@ export type Account = {
   /** Undefined: requests are not signed, as public buckets allow. */
   readonly keys: Keys | undefined;
   readonly region: string | undefined;
-  /** Server of MinIO, R2, Ceph and others. */
+  /** Custom endpoint, for MinIO, R2, Ceph and others. */
   readonly endpoint: string | undefined;
-  /** Command that turns other ways of signing in into environment variables. */
+  /** Shell command that exports credentials from other sign-in methods as environment variables. */
   readonly exporting: string;
 };
 
@@ -46,7 +46,7 @@ function keysIn(section: Section): Keys | undefined {
   return { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) };
 }
 
-/** Places of the files with profiles; none where the home folder is unknown. */
+/** Paths of the AWS config and credentials files. The defaults are omitted if the home folder is unknown. */
 function profileFiles(variables: Variables): readonly string[] {
   const { AWS_CONFIG_FILE, AWS_SHARED_CREDENTIALS_FILE, HOME, USERPROFILE } = variables;
   const home = HOME || USERPROFILE;
@@ -58,7 +58,7 @@ function profileFiles(variables: Variables): readonly string[] {
   return files.filter((path) => path !== undefined);
 }
 
-/** `read`: the text of a file, empty if the file does not exist. @throws ERR_CONFIG for a profile that does not exist */
+/** `read` returns the text of a file, or '' if it does not exist. @throws ERR_CONFIG for an unknown profile */
 export function accountOf(variables: Variables, read: (path: string) => string): Account {
   const { AWS_PROFILE: named, AWS_REGION, AWS_DEFAULT_REGION } = variables;
   const { AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL } = variables;

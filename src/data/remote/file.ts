@@ -1,5 +1,5 @@
-// A file at an address, as a sparse file on this host: its parts are fetched before somebody reads them, several at a
-// time. A server without ranges sends all of it at once.
+// Mirrors a remote file in a local sparse file. Parts are fetched on demand, several at a time. If the server does not
+// support range requests, the whole file is downloaded at once.
 import { createReadStream } from 'node:fs';
 import { rm, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -21,7 +21,7 @@ export type RemoteFile = ScratchFile & {
   bring(first: number, last: number): Promise<void>;
 };
 
-/** The bytes of an answer: where they begin, and the size of the whole file if the server says so. */
+/** The offset at which a response body starts, and the size of the whole file if the server reports it. */
 type Extent = { readonly first: number; readonly bytes: number | undefined };
 
 function extentOf({ status, headers }: Reply): Extent {
@@ -37,14 +37,14 @@ function extentOf({ status, headers }: Reply): Extent {
   return { first: 0, bytes: length === undefined ? undefined : Number(length) };
 }
 
-/** Marks that tell versions of a file apart. */
+/** Identifies the version of a file by its ETag or modification time, and its size. */
 const versionOf = ({ headers }: Reply, { bytes }: Extent): string =>
   [headers.etag ?? headers['last-modified'] ?? '', bytes ?? ''].join(' ');
 
-/** Bytes that are written at once. */
+/** Size of the write buffer. */
 const writtenBytes = 1 << 20;
 
-/** Writes pieces one behind the other, from `first` on. */
+/** A buffered sequential writer that starts at offset `first`. */
 function openWriter({ place, file }: ScratchFile, first: number) {
   let pieces: Buffer[] = [];
   let waiting = 0;
@@ -75,7 +75,7 @@ function openWriter({ place, file }: ScratchFile, first: number) {
 
 type Fetching = { readonly from: Connection; readonly to: ScratchFile; readonly version: string };
 
-/** Writes the bytes [first, last) to their place in the file, or all behind `first`; returns where they end. */
+/** Downloads the bytes [first, last) to the same offsets in the file; by default to the end. Returns the end offset. */
 function fetchBytes({ from, to, version }: Fetching, first: number, last = Infinity) {
   const { at, write, flush } = openWriter(to, first);
   const take = async (pieces: AsyncIterable<Buffer>, begin: number, patience: Patience) => {
@@ -94,11 +94,11 @@ function fetchBytes({ from, to, version }: Fetching, first: number, last = Infin
       const rule = `${from.name}: the file changed while it was read`;
       throw new SystemError('ERR_DATA', `${rule}\nstart again when it is complete`);
     }
-    // A server without ranges begins anew.
+    // An earlier start is fine, since a server without ranges restarts at 0. A later one would leave a gap.
     if (extent.first > at()) {
       throw new Error(`the server sends byte ${extent.first} instead of byte ${at()}`);
     }
-    // Bytes that have arrived stay if the answer breaks off.
+    // Flush even if the response breaks off, so that a retry can resume.
     await take(reply.body, extent.first, patience).finally(flush);
     const end = Math.min(last, extent.bytes ?? at());
     if (at() < end) throw new Error(`the answer ended at byte ${at()} of ${end}`);
@@ -108,7 +108,7 @@ function fetchBytes({ from, to, version }: Fetching, first: number, last = Infin
   return from.send(() => ({ method: 'GET', headers: { range: range() } }), store);
 }
 
-/** Asks for the first byte: the answer says how large the file is, and whether the server has ranges. */
+/** Requests the first byte, to learn the file size and whether the server supports ranges. */
 function look(from: Connection) {
   const ask = { method: 'GET', headers: { range: 'bytes=0-0' } } as const;
   return from.send(
@@ -127,7 +127,7 @@ function look(from: Connection) {
   );
 }
 
-/** Parts of the file that are fetched, or on their way. */
+/** Returns a function that fetches a byte range in parts, with read-ahead. Each part is fetched once. */
 function partsOf(fetching: Fetching, bytes: number): RemoteFile['bring'] {
   const { remotePartBytes, remotePartsAhead } = limits;
   const count = Math.ceil(bytes / remotePartBytes);
@@ -140,7 +140,7 @@ function partsOf(fetching: Fetching, bytes: number): RemoteFile['bring'] {
   return async (first, last) => {
     for (let i = Math.floor(first / remotePartBytes); i * remotePartBytes < last; i++) {
       for (let ahead = i + 1; ahead < Math.min(i + remotePartsAhead, count); ahead++) {
-        // Whoever reads the part gets its error.
+        // A read-ahead error is thrown later, when that part is needed.
         part(ahead).catch(() => undefined);
       }
       await part(i);
@@ -148,7 +148,7 @@ function partsOf(fetching: Fetching, bytes: number): RemoteFile['bring'] {
   };
 }
 
-/** `deflate` is deflated data behind a header of zlib (RFC 9110), which some servers leave out. */
+/** `deflate` should have a zlib header (RFC 9110), but some servers send raw deflate data. */
 function inflateFor(place: string) {
   const head = headOf(place, 2);
   const hasHeader = head.length === 2 && (head[0]! & 15) === 8 && head.readUInt16BE(0) % 31 === 0;
@@ -156,15 +156,15 @@ function inflateFor(place: string) {
 }
 
 /**
- * Encodings in which a server may send a stored file, whatever the request accepts. The first bytes of a file show
- * gzip, but neither of these encodings.
+ * Content encodings that a server may use for a stored file, regardless of Accept-Encoding. Unlike gzip, these two
+ * cannot be detected later from the first bytes.
  */
 const decoders = { br: () => createBrotliDecompress(), deflate: inflateFor };
 
 const isDecoded = (encoding = ''): encoding is keyof typeof decoders =>
   Object.hasOwn(decoders, encoding);
 
-/** Fetches all of an encoded file beside its place, and decodes it; returns its size. @throws ERR_DATA */
+/** Downloads an encoded file to a temporary path and decodes it. Returns the decoded size. @throws ERR_DATA */
 async function decode(fetching: Fetching, encoding: keyof typeof decoders): Promise<number> {
   const { from, to } = fetching;
   const { at, write, flush } = openWriter(to, 0);

@@ -1,11 +1,11 @@
-// The files at addresses that a job reads. Everything else calls such a file by its address without secrets.
+// Opens the remote files of a job. All other code refers to such a file by its address without secrets.
 import { openScratchFiles } from '../open/scratch.ts';
 import { shownAddress } from './address.ts';
 import { openConnection } from './connection.ts';
 import { openRemoteFile } from './file.ts';
 import { inOrder } from '../lists.ts';
 
-/** Name of each address: two may differ in their secrets alone. */
+/** Gives each address a unique name, since two may differ only in their secrets. */
 function namesOf(addresses: readonly string[]): ReadonlyMap<string, string> {
   const names = new Map<string, string>();
   const taken = new Set<string>();
@@ -19,7 +19,7 @@ function namesOf(addresses: readonly string[]): ReadonlyMap<string, string> {
   return names;
 }
 
-/** `close` ends what is under way, and removes the files. @throws the error of the first that cannot be read */
+/** `close` aborts the downloads and removes the files. @throws the error of the first file that cannot be read */
 export async function openRemoteFiles(addresses: readonly string[], signal: AbortSignal) {
   const names = namesOf(addresses);
   const scratch = openScratchFiles();

@@ -1,4 +1,4 @@
-// Folders at addresses: some files under one address, which are read, written and removed one by one.
+// Remote folders: files under one address, which are read, written and removed one by one.
 import { open, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { shownAddress } from './address.ts';
 import { openConnection, type Connection, type Ask } from './connection.ts';
 import { openRemoteFile } from './file.ts';
 
-/** Runs `body` with a folder that is gone afterwards. */
+/** Runs `body` with a temporary folder, and removes it afterwards. */
 export async function withOwnFolder<T>(body: (folder: string) => Promise<T>): Promise<T> {
   const folder = await makeOwnFolder(join(tmpdir(), 'perpetuum-remote-'));
   try {
@@ -62,14 +62,17 @@ export function fetchText(address: string, name: string): Promise<string | undef
   );
 }
 
-/** A folder's address is part of messages and files, and of the addresses of its files. @throws ERR_CONFIG */
+/**
+ * Rejects a folder address with a password or query: it appears in messages and files, and gets file names appended.
+ * @throws ERR_CONFIG
+ */
 export function checkOpen(address: string, what: string): void {
   if (shownAddress(address) === address) return;
   const rule = `${shownAddress(address)}: the address of ${what} has no password and no query`;
   throw new SystemError('ERR_CONFIG', `${rule}\ndownload its folder, and name that`);
 }
 
-/** Sends a request whose answer has nothing to read. */
+/** Sends a request, and discards the response body. */
 const sendAsk = (address: string, name: string, ask: Ask): Promise<void> =>
   withConnection(address, name, ({ send }) =>
     send(

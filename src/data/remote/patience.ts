@@ -1,22 +1,22 @@
-// Decides when a request that failed is repeated. Pauses grow while nothing arrives, and begin anew once enough has.
+// Retry policy: exponential backoff with jitter, reset once enough bytes have arrived.
 import { limits } from '../../base/limits.ts';
 
 type Failure = {
   readonly nowMs: number;
-  /** A random number in [0, 1): requests that failed together are not repeated together. */
+  /** A random number in [0, 1) for jitter, so that requests that failed together do not retry together. */
   readonly draw: number;
-  /** Pause that the server asked for. */
+  /** The server's Retry-After. */
   readonly askedMs?: number | undefined;
 };
 
 export type Patience = {
-  /** Bytes have arrived. */
+  /** Reports received bytes. */
   heard(bytes: number): void;
-  /** Pause before the next request, in ms; undefined: it is given up. */
+  /** Returns the delay before the next attempt in ms, or undefined to give up. */
   failed(failure: Failure): number | undefined;
 };
 
-/** Pauses and times after which something is given up. */
+/** Timeouts and backoff limits. */
 export type Times = Readonly<
   Record<'remoteSilenceMs' | 'remotePauseMinMs' | 'remotePauseMaxMs' | 'remotePatienceMs', number>
 >;

@@ -13,13 +13,13 @@ export type Target = {
   readonly name: string;
   /** URL and headers of the next request. */
   sign(method: string, headers: Headers): Promise<{ readonly url: URL; readonly headers: Headers }>;
-  /** Learns the right place from a refusal; true if the request should be repeated there. */
+  /** Takes a redirect or the right region from a response. True if the request should be repeated. */
   corrected(refusal: Refusal): boolean;
   /** Advice after a refusal to read or write. */
   readonly remedy: string;
 };
 
-/** Only this machine is asked without TLS: elsewhere nobody would notice that somebody changes the data on its way. */
+/** Allows plain HTTP only to this machine. Over a network, the data could be tampered with unnoticed. */
 function checkPlain(url: URL, name: string): void {
   const isHere = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])$/.test(url.hostname);
   if (url.protocol === 'https:' || (url.protocol === 'http:' && isHere)) return;
@@ -28,7 +28,7 @@ function checkPlain(url: URL, name: string): void {
   throw new SystemError('ERR_CONFIG', `${rule}\n${remedy}`);
 }
 
-/** A file of a web server. Redirects are remembered: each part of the file would begin with them again. */
+/** A file on a web server. The redirect target is cached, or every range request would be redirected again. */
 function webTarget(address: string): Target {
   const name = shownAddress(address);
   const original = new URL(address);
@@ -48,7 +48,7 @@ function webTarget(address: string): Target {
         url = next;
         return true;
       }
-      // A signed address that was redirected to may have expired.
+      // The cached target may be a signed URL that has expired, so go back to the original.
       const wasRedirected = url !== original;
       url = original;
       return wasRedirected && status >= 400 && status < 500;
@@ -59,14 +59,16 @@ function webTarget(address: string): Target {
 
 const usualRegion = 'us-east-1';
 
-/** Signatures are of paths with every character encoded that RFC 3986 reserves: servers may take the path as it comes. */
+/**
+ * Percent-encodes all characters that RFC 3986 reserves, as signatures require. A server may not normalize the path.
+ */
 const encoded = (name: string) =>
   encodeURIComponent(name).replace(
     /[!'()*]/g,
     (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`,
   );
 
-/** URL of an object: on a server of one's own the bucket is the first part of the path. */
+/** URL of an S3 object. With a custom endpoint, the bucket is the first path segment. */
 export function objectUrl(bucket: string, key: string, region: string, endpoint?: string): URL {
   const path = key.split('/').map(encoded).join('/');
   if (endpoint !== undefined) {
@@ -84,7 +86,7 @@ function remedyOf({ keys, exporting }: Account): string {
   return `${rule}, name a profile in AWS_PROFILE, or run ${exporting}`;
 }
 
-/** An object of Amazon's S3, or of a server that speaks its language. */
+/** An object in Amazon S3 or an S3-compatible store. */
 function bucketTarget(address: string, account: Account): Target {
   const name = shownAddress(address);
   const [, bucket = '', key = ''] = /^[^:]+:\/\/([^/]+)\/([^]+)$/.exec(name) ?? [];
@@ -119,7 +121,7 @@ function bucketTarget(address: string, account: Account): Target {
   };
 }
 
-/** `account`: called for addresses of S3 alone. @throws ERR_CONFIG for an address that cannot be read */
+/** `account` is called only for S3 addresses. @throws ERR_CONFIG for an invalid or unsupported address */
 export function targetOf(address: string, account: () => Account): Target {
   if (isS3(address)) return bucketTarget(address, account());
   if (/^https?:/i.test(address) && URL.canParse(address)) return webTarget(address);

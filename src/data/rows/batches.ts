@@ -1,12 +1,12 @@
-// Rows of a partition in random order, a batch for each step of a pass: for programs whose threads step by themselves. Rows
-// in memory are shuffled all together, and rows in a file window by window (windows.ts).
+// Shuffled mini-batches of a partition's rows, one per step of a pass, for programs whose threads step independently.
+// Rows in memory are shuffled as a whole; rows in a file are shuffled window by window (windows.ts).
 import { rangeOf, type Range } from '../../base/ranges.ts';
 import type { Samples } from '../dataset.ts';
 import { openRowReader } from './blocks.ts';
 import { weightsAt, type Rows, type Tools } from './directory.ts';
 import { countOf, openTaking, openWindows, windowOf, windowRows } from './windows.ts';
 
-/** Some rows, and the place of their weights (f64); 0: all weigh the same. */
+/** Rows with the address of their weights (f64), or 0 if they are unweighted. */
 export type Batch = Rows & { readonly weights: number };
 
 /** The rows of a step. Steps count from 0. `seedOf`: returns the random seed for the order of a pass, never 0. */
@@ -18,20 +18,20 @@ type Asked = {
   readonly steps: number;
 };
 
-/** Rows [first, last) of those at `all`. */
+/** The rows [first, last) of a batch. */
 const cut = ({ at, weights }: Batch, { first, last }: Range): Batch => ({
   at: at + 16 * first,
   count: last - first,
   weights: weights === 0 ? 0 : weights + 8 * first,
 });
 
-/** Memory for the entries of rows and for their weights, which are shuffled with them. */
+/** Allocates directory entries for `count` rows, and their weights, which are shuffled with them. */
 function openRoom({ arena }: Tools, data: Samples, count: number): Batch {
   const at = arena.allocate(Math.max(16, count * 16));
   return { at, count, weights: data.weights === undefined ? 0 : arena.allocate(count * 8) };
 }
 
-/** Copies the weights of some rows, one behind the other, to `weights`. */
+/** Copies the weights of the rows in `ranges` contiguously to `weights`. */
 function bringWeights(
   { arena: { u8 } }: Tools,
   data: Samples,
@@ -53,7 +53,7 @@ function fromMemory(tools: Tools, data: Samples, { rows, steps }: Asked): BatchO
   let shuffled = -1;
   return (pass, step, seedOf) => {
     while (shuffled < pass) {
-      // A pass shuffles the order of the previous one; a resumed run first repeats the shuffles that it lacks.
+      // Each pass shuffles the previous order, so a resumed run must first replay the earlier shuffles.
       shuffled += 1;
       tools.kernels.directory_shuffle(all.count, seedOf(shuffled), all.at, all.weights);
     }
@@ -81,6 +81,6 @@ function fromFile(tools: Tools, data: Samples, { rows, steps }: Asked): BatchOf 
   };
 }
 
-/** For one thread. */
+/** Call once per thread. */
 export const openBatches = (tools: Tools, data: Samples, asked: Asked): BatchOf =>
   (data.spill === undefined ? fromMemory : fromFile)(tools, data, asked);

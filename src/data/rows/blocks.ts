@@ -1,5 +1,4 @@
-// Rows of samples in blocks, each of which lies in memory while it is leased. So models need not know where the
-// data is stored.
+// Reads samples in blocks. A block is in memory while it is leased, so models need not know where the data is stored.
 //
 //   { name: 'directory', bytes: directoryBytes(data) }                    a buffer of the program
 //   const rows = openRowReader(ctx, data, { directory, grain });          once a thread
@@ -11,7 +10,7 @@ import type { Samples } from '../dataset.ts';
 import { openRowsAt, type Tools } from './directory.ts';
 import { openFileBlocks } from './file-blocks.ts';
 
-/** Rows [first, last) of the data set; the entry of the first one is at `directory`. */
+/** Rows [first, last) of the data set. `directory`: address of the first row's directory entry. */
 export type RowBlock = Range & { readonly directory: number };
 
 export type BlockSource = {
@@ -22,13 +21,13 @@ export type BlockSource = {
 };
 
 export type RowReader = {
-  /** Rows of a kernel call. */
+  /** Rows per kernel call. */
   readonly grain: number;
   /** Prepares rows for repeated visits. */
   open(range: Range): void;
-  /** Rows that were opened, in order. */
+  /** The blocks of a range that has been opened, in order. */
   blocks(range: Range): BlockSource;
-  /** Changes the order of opened rows, and of their weights (f64; 0: none), permanently; the same each time. */
+  /** Shuffles opened rows in place with a fixed seed, together with their weights (f64; 0 if there are none). */
   shuffle(range: Range, weights: number): void;
 };
 
@@ -55,8 +54,8 @@ export function visitRows(
 export const directoryBytes = ({ rows, spill }: Samples): number => (spill ? 0 : rows * 16);
 
 /**
- * Reads rows by a directory of all of them, or from their file. `grain`: rows of a kernel call, which blocks are a
- * multiple of, so that sums have the same order for rows in memory and in a file.
+ * Reads rows through an in-memory directory, or from their spill file. `grain`: rows per kernel call. Blocks are a
+ * multiple of it, so that sums have the same order in memory and from a file.
  */
 export function openRowReader(
   tools: Tools,
@@ -88,8 +87,8 @@ export function openRowReader(
 }
 
 /**
- * A thread's visits of rows, for programs that go over the rows once: calls `use` with the rows of a range in order,
- * `grain` at a time. Rows from a file take the place of the rows of the previous visit.
+ * Returns a per-thread row visitor for single-pass programs. It calls `use` with the rows of a range in order, `grain`
+ * at a time. Rows from a file overwrite the rows of the previous visit.
  */
 export function openVisits(tools: Tools & { poll(): void }, data: Samples, grain: number): Visits {
   const filed = data.spill && openRowReader(tools, data, { directory: 0, grain });

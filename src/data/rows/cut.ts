@@ -1,4 +1,4 @@
-// Blocks of a data set cut to a range of its rows. Their fields are offsets, so nothing is copied.
+// Trims the blocks of a data set to a range of rows. Only offsets change; no data is copied.
 import type { Range } from '../../base/ranges.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { CorpusBlock, RatingBlock, SampleBlock, Samples } from '../dataset.ts';
@@ -54,7 +54,7 @@ export function cutSamples(
   });
 }
 
-/** Ratings lie on every host that may ask for them: their numbers begin with 0. */
+/** A host that uses ratings holds all of them, so their numbering starts at 0. */
 export function cutRatings(blocks: readonly RatingBlock[], range: Range): readonly RatingBlock[] {
   return cutBlocks(blocks, {
     first: 0,
@@ -70,7 +70,7 @@ export function cutRatings(blocks: readonly RatingBlock[], range: Range): readon
   });
 }
 
-/** Places of documents. As they were parsed, words are in any order, and some stand twice. */
+/** Addresses of documents. Directly after parsing, their words are unsorted and may repeat. */
 export type RawRows = Omit<CorpusBlock, 'tokens'>;
 
 /** Documents [from, to) of a block. */

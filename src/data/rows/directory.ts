@@ -1,4 +1,4 @@
-// The row directory of samples (assembly/data.ts): 16 bytes a row, by which kernels visit rows of any storage.
+// The row directory of samples (assembly/data.ts): 16 bytes per row, through which kernels access any storage type.
 import { assert } from '../../base/assert.ts';
 import type { Range } from '../../base/ranges.ts';
 import type { Arena } from '../../memory/arena.ts';
@@ -9,7 +9,7 @@ import { cutSamples } from './cut.ts';
 /** The storage's number in kernels. */
 export const storageCode: Readonly<Record<Storage, number>> = { u8: 0, f32: 1, csr: 2 };
 
-/** Place of the weights (f64) of this host's rows from number `row` on; 0: all weigh the same. */
+/** Address of the weights (f64) of this host's rows from `row` on; 0 if the rows are unweighted. */
 export function weightsAt({ weights, first }: Samples, row: number): number {
   return weights === undefined ? 0 : weights.at + (row - first) * 8;
 }

@@ -1,17 +1,17 @@
-// Documents one after the other.
+// Iterates over the documents of a corpus.
 import type { Range } from '../../base/ranges.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { Corpus } from '../dataset.ts';
 import { cutBlocks, cutDocuments, type RawRows } from './cut.ts';
 import { retire, type Rows } from './samples.ts';
 
-/** A document. One object serves all documents of a loop. `words` and `counts` are read-only views of the data. */
+/** A document. The object is reused for every document of a loop. `words` and `counts` are read-only views. */
 export type DocumentRow = {
   /** Its number in the data set, from 0. */
   readonly number: number;
   /** The number of its class; −1 without one. */
   readonly y: number;
-  /** Numbers of its words, ascending, and how often each stands in it. */
+  /** Its word indices, ascending, and the count of each. */
   readonly words: Int32Array;
   readonly counts: Int32Array;
 };

@@ -1,5 +1,5 @@
-// Rows whose numbers lie in a file (spill/places.ts), a block at a time in memory. Reading goes through the
-// system's cache: there it costs about as much as adding up the numbers.
+// Reads rows whose values are in a spill file (spill/places.ts), one block at a time. Reads go through the OS page
+// cache, where they cost about as much as summing the values.
 //
 //   file     │ numbers of a parsed block │ … │            lease       some rows of one or more of them, their directory
 //   memory   rowStart, target of all rows
@@ -15,7 +15,7 @@ import type { BlockSource } from './blocks.ts';
 import type { Arena } from '../../memory/arena.ts';
 import { mostOf } from '../lists.ts';
 
-/** Numbers that are read at once: they stay in a core's cache until they are used. */
+/** Bytes read at once: few enough to stay in a core's cache until they are used. */
 const readBytes = 1 << 20;
 
 /** Bytes that a row takes in memory while it is leased, on average. */
@@ -29,7 +29,7 @@ export function rowBytes({
   return 16 + stride * (storage === 'u8' ? 1 : 4);
 }
 
-/** Rows of a block: a multiple of `grain`. */
+/** Rows per leased block: a multiple of `grain`. */
 export function leasedRows(data: Samples, grain: number): number {
   return grain * Math.max(1, Math.floor(readBytes / (grain * rowBytes(data))));
 }
@@ -37,7 +37,7 @@ export function leasedRows(data: Samples, grain: number): number {
 export const leasedBytes = (data: Samples, count: number): number =>
   spare * Math.min(count * readBytes, data.rows * rowBytes(data));
 
-/** Finds the blocks of a range in few steps: there may be many, and many leases. */
+/** Returns a binary search for the blocks that cover a range: there may be many blocks, and many leases. */
 function openIndex({ blocks, first }: Samples) {
   const starts = new Float64Array(blocks.length);
   let row = first;
@@ -70,8 +70,8 @@ const numbersBytes = ({ storage, stride }: Layout, { rows, nonzeros }: SampleBlo
     : align(rows * stride * (storage === 'u8' ? 1 : 4), 16);
 
 /**
- * The block as it lies at `at`, and its arrays with their places and their addresses there. Entries are counted from
- * the first one of a parsed block, which need not be among these.
+ * Plans the copy of a block to address `at`. Returns the relocated block, and the source and destination of each array.
+ * `rowStart` counts from the start of the parsed block, which may precede this cut of it.
  */
 function movedTo({ i32 }: Arena, layout: Layout, block: SampleBlock, at: number) {
   if (layout.storage !== 'csr') {
@@ -88,7 +88,7 @@ function movedTo({ i32 }: Arena, layout: Layout, block: SampleBlock, at: number)
   return { here: { ...block, index: at - before, value: values - before }, arrays };
 }
 
-/** Copies the numbers of a block to memory; returns the block as it lies there. */
+/** Copies the values of a block to memory, and returns the relocated block. */
 function bring(
   { u8 }: Arena,
   file: OpenSpill,
@@ -101,7 +101,7 @@ function bring(
   return here;
 }
 
-/** Multiplies the columns of a block that was read; dense rows go to `to`. */
+/** Standardizes the columns of a loaded block. Sparse rows change in place; dense rows are written to `to`. */
 function scaleBlock(
   { kernels, arena }: Tools,
   data: Samples,
@@ -119,7 +119,7 @@ function scaleBlock(
   return { ...block, x: to };
 }
 
-/** Brings blocks of a data set into memory, in the form that is needed. */
+/** Copies blocks into memory, scaling or renumbering their columns if the data set asks for it. */
 export function openCopier(
   tools: Tools,
   data: Samples,
@@ -127,7 +127,7 @@ export function openCopier(
 ) {
   const { arena, kernels } = tools;
   const layout = { ...data, ...scaled };
-  /** Blocks that are in memory in the needed form are used in place. */
+  /** True if a block is in memory and needs no conversion, so that it can be used in place. */
   const isReady = ({ x, index }: SampleBlock) =>
     (scaled ?? numbered) === undefined && !isInFile(layout.storage === 'csr' ? index : x);
   /** Bytes that a block takes in memory once it is copied. */
@@ -139,10 +139,10 @@ export function openCopier(
   };
   return {
     bytesOf,
-    /** The blocks with rows of a range. `near`: the data, or blocks around the range. */
+    /** Trims blocks to a range. `near`: the whole data set, or just the blocks that cover the range. */
     cut: (near: Pick<Samples, 'blocks' | 'first'>, range: Range) =>
       cutSamples(arena, { ...layout, ...near }, range),
-    /** Copies blocks to memory from `at` on. */
+    /** Copies blocks to memory, starting at address `from`. */
     copy(parts: readonly SampleBlock[], from: number): readonly SampleBlock[] {
       let at = from;
       return withSpill(arena, { ...named, mode: 'read' }, (file) =>
@@ -153,7 +153,7 @@ export function openCopier(
             const { marks, before } = numbered;
             kernels.occurring_number(block.nonzeros, at, marks, before);
           }
-          // Floats stay where they are; bytes become floats behind them.
+          // Floats are scaled in place. Bytes are converted to floats, which go after them.
           const to = layout.storage === data.storage ? at : at + numbersBytes(layout, part);
           at += bytesOf(part);
           return scaled === undefined ? block : scaleBlock(tools, data, scaled, { block, to });
@@ -185,7 +185,7 @@ export function openFileBlocks(
         const entries = (range.last - range.first) * 16;
         const room = rooms.take(parts.reduce((sum, part) => sum + copier.bytesOf(part), entries));
         leased.set(i, room);
-        // The directory stands before the rows.
+        // The buffer holds the directory first, then the rows.
         const blocks = copier.copy(parts, room.at + entries);
         openRowsAt(tools, { ...data, blocks, first: range.first }, range, room.at);
         return { ...range, directory: room.at };
@@ -198,7 +198,7 @@ export function openFileBlocks(
   };
 }
 
-/** Calls `change` with each block in turn, which may leave entries out; blocks of a file are in memory meanwhile. */
+/** Applies `change`, which may drop entries, to each block. Spilled blocks are read in and written back. */
 export async function changeBlocks(
   arena: Arena,
   data: Samples,

@@ -1,5 +1,5 @@
-// Rows that a program reads itself: values of any kind, in the shared memory. So each host reads a file once, and every
-// thread takes the rows of its partitions.
+// Stores the rows that a program loads itself, arbitrary values, in shared memory. Each host then reads a file only
+// once, and every thread takes the rows of its partitions.
 //
 //   row i of the files belongs to partition i % partitions, in batches:
 //   batch   f64 place of the next one, 0 at the end │ f64 bytes │ a list of rows, serialized by V8
@@ -11,7 +11,7 @@ import type { Arena } from '../../memory/arena.ts';
 /** Rows of a partition. */
 export type LoadedPart = {
   readonly rows: number;
-  /** Place of the first batch; 0 if this host has no rows. */
+  /** Address of the first batch; 0 if this host holds none of the rows. */
   readonly at: number;
 };
 
@@ -55,7 +55,7 @@ function openPart({ allocate, f64, u8 }: Arena) {
   };
 }
 
-/** Shares rows out among partitions, and keeps the rows of some of them. `poll` is called between batches. */
+/** Deals rows round-robin to partitions, and stores only the local ones. `poll` is called between batches. */
 export function shareOut(
   arena: Arena,
   rows: Iterable<unknown>,
@@ -76,7 +76,7 @@ export function shareOut(
   return parts.map((part) => part.end());
 }
 
-/** The parts that belong to a partition of a run, which may have another number of them. */
+/** The loaded parts for one partition of a run, which may have a different number of partitions. */
 export function partsOf(
   loaded: readonly LoadedPart[],
   partitions: number,
@@ -92,7 +92,7 @@ export function loadedRows({ f64, u8 }: Arena, parts: readonly LoadedPart[]): un
   for (const part of parts) {
     for (let { at } = part; at !== 0; at = f64[at / 8]!) {
       const from = at + headBytes;
-      // A copy of its own: decoded arrays would point into the shared memory.
+      // Copy first: deserialized arrays would otherwise be views into shared memory.
       const own = Uint8Array.from(u8.subarray(from, from + f64[at / 8 + 1]!));
       for (const row of deserialize(own) as unknown[]) rows.push(row);
     }

@@ -1,15 +1,16 @@
-// A data set in parts, for predictions and evaluations: what is said of a part needs room for its rows alone, and any model
-// can read rows that lie in memory. Ratings stay where they are, for models read them a block at a time.
+// Splits a data set into parts for prediction and evaluation. This bounds the memory for results, and brings each
+// part's rows into memory, where any model can read them. Ratings are not copied, since models read them block by
+// block.
 import type { Range } from '../../base/ranges.ts';
 import { countOf, type Corpus, type Dataset, type Samples } from '../dataset.ts';
 import { cutRatings, cutSamples } from './cut.ts';
 import type { Tools } from './directory.ts';
 import { openCopier, rowBytes } from './file-blocks.ts';
 
-/** Most rows of a part, and the bytes of its numbers. A prediction may be thousands of numbers. */
+/** Maximum rows per part, and maximum bytes of its values. A single prediction may be thousands of numbers. */
 const rowsMax = { samples: 2 ** 17, ratings: 2 ** 23 } as const;
 const partBytes = 2 ** 26;
-/** The number of rows of a part is a multiple of this, except in the last part: kernels take some rows together. */
+/** All parts but the last have a multiple of this many rows, because kernels process rows in groups. */
 const grain = 1024;
 
 function rowsOfPart(data: Exclude<Dataset, Corpus>): number {
@@ -56,8 +57,8 @@ export function* partsOf<Data extends Exclude<Dataset, Corpus>>(
 }
 
 /**
- * Adds up the numbers that `of` finds for each part of the rows: for evaluations that keep numbers for each row, such as
- * its codes. Several hosts have shares of the rows, each as one part.
+ * Sums the results of `of` over the parts of the data, for evaluations that need memory per row, such as codes. On
+ * several hosts, each host's share is a single part.
  */
 export async function partSums(
   { host, world }: { readonly host: Tools; readonly world: { readonly size: number } },

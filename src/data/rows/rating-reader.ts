@@ -1,5 +1,5 @@
-// Ratings for one thread, a piece of a block at a time: where they lie in memory, or brought there from their file
-// (spill/places.ts).
+// A per-thread reader of ratings, one piece of a block at a time. It reads in place from memory, or copies from the
+// spill file (spill/places.ts).
 import type { Arena } from '../../memory/arena.ts';
 import type { Range } from '../../base/ranges.ts';
 import type { RatingBlock, Ratings } from '../dataset.ts';
@@ -9,26 +9,26 @@ import { byteOf } from '../spill/places.ts';
 /** Bytes of a rating in each of its columns. */
 const widths = { user: 4, item: 4, value: 4, time: 8 } as const;
 export type Column = keyof typeof widths;
-/** Columns of all ratings. */
+/** The columns that every rating has. */
 export const triple = ['user', 'item', 'value'] as const;
 
 export type RatingReader = {
-  /** Ratings of a block, with some of their columns, in memory until the next call. */
+  /** Returns a block, or a `range` of it, with the given columns in memory. Valid until the next call. */
   read(block: RatingBlock, columns?: readonly Column[], range?: Range): RatingBlock;
-  /** Puts back the columns of a block that was read, and changed in place; or the columns of some of its ratings. */
+  /** Writes back a block that was read and then changed in place, or only a `range` of its ratings. */
   write(block: RatingBlock, read: RatingBlock, range?: Range): void;
 };
 
 type Source = Pick<Ratings, 'blocks' | 'spill'>;
 
-/** Bytes of the room that a reader needs. */
+/** Size of the buffer that a reader needs, in bytes. */
 export function readerBytes({ blocks, spill }: Source): number {
   if (spill === undefined) return 0;
   const most = blocks.reduce((high, { count }) => Math.max(high, count), 0);
   return blocks.some(({ time }) => time !== undefined) ? most * 20 : most * 12;
 }
 
-/** `room`: readerBytes that only this reader uses, at a multiple of 8. */
+/** `room`: address of a private, 8-byte-aligned buffer of `readerBytes` bytes. */
 export function openRatingReader(
   arena: Pick<Arena, 'u8'>,
   { spill }: Pick<Ratings, 'spill'>,
@@ -39,7 +39,7 @@ export function openRatingReader(
     columns: readonly Column[],
     use: (column: Column, address: number) => void,
   ) => {
-    // Times come first, for they begin at a multiple of 8.
+    // Timestamps come first, because they need 8-byte alignment.
     let address = room;
     for (const column of columns.toSorted((a, b) => widths[b] - widths[a])) {
       use(column, address);

@@ -1,11 +1,11 @@
-// Ratings one after the other.
+// Iterates over the ratings of a data set.
 import type { Range } from '../../base/ranges.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { RatingBlock, Ratings } from '../dataset.ts';
 import { cutRatings } from './cut.ts';
 import { retire, type Rows } from './samples.ts';
 
-/** A rating. One object serves all ratings of a loop: copy values that are needed after an iteration. */
+/** A rating. The object is reused for every rating of a loop: copy any values that you need later. */
 export type RatingRow = {
   /** Its number in the data set, from 0. */
   readonly number: number;

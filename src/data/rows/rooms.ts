@@ -1,8 +1,8 @@
-// Memory of one thread that is used again and again, for what it reads from a file.
+// A per-thread pool of reusable buffers for data read from a file.
 import { align } from '../../memory/address.ts';
 import type { Arena } from '../../memory/arena.ts';
 
-/** Memory of a room, in its first use: the next one may need a little more. */
+/** Over-allocation factor of a new buffer: its next use may need a little more. */
 export const spare = 1.25;
 
 export type Room = { readonly at: number; readonly bytes: number };
@@ -16,7 +16,7 @@ export function openRooms({ arena }: { readonly arena: Pick<Arena, 'allocate'> }
   const free: Room[] = [];
   return {
     take(bytes) {
-      // The smallest that is large enough: many may be in use at once.
+      // Best fit, because many buffers may be in use at once.
       const found = free.reduce((best, room, i) => {
         if (room.bytes < bytes) return best;
         return best < 0 || room.bytes < free[best]!.bytes ? i : best;

@@ -1,4 +1,4 @@
-// Rows of samples one after the other, decoded from any storage, for loops in programs without a kernel.
+// Iterates over samples, decoded from any storage type, for programs that loop without a kernel.
 import { SystemError } from '../../base/errors.ts';
 import type { Range } from '../../base/ranges.ts';
 import type { Arena } from '../../memory/arena.ts';
@@ -16,15 +16,15 @@ export type Rows<Row, Block> = Iterable<Row> & {
 };
 
 /**
- * A row of samples. One object, and one `x`, serve all rows of a loop: copy values that are needed after an
- * iteration. `dot` and `addTo` skip the zeros of sparse data, `x` has them.
+ * A row of samples. The object and its `x` are reused for every row of a loop: copy any values that you need later.
+ * `dot` and `addTo` skip the zeros of sparse data; `x` includes them.
  */
 export type SampleRow = {
   /** The row's number in the data set, from 0. */
   readonly number: number;
   /** Its label: a number, or the number of its class; −1 or NaN without one. */
   readonly y: number;
-  /** Its values, one a column. */
+  /** Its values, one per column. */
   readonly x: Float32Array;
   /** Σ x[j] · weights[j]. */
   dot(weights: ArrayLike<number>): number;
@@ -38,8 +38,8 @@ type NumberList = { readonly length: number; [index: number]: number };
 type Place = Pick<Samples, 'storage' | 'stride' | 'columns' | 'scale' | 'labels'>;
 
 /**
- * Makes the properties of a row throw. One object serves all rows of a loop: code that keeps it would find the last row
- * in the place of each.
+ * Makes the row's properties throw once the loop has ended. The object is reused, so code that kept it would otherwise
+ * silently see the last row every time.
  */
 export function retire<Row extends object>(row: Row, names: readonly (keyof Row)[]): void {
   const get = () => {
@@ -54,10 +54,10 @@ class Shown implements SampleRow {
   number = -1;
   readonly #arena: Arena;
   readonly #data: Place;
-  /** First value, as an index of its view, and for sparse rows the end of the entries. */
+  /** The range of the row's values, as indices into the u8 or f32 view. */
   #from = 0;
   #to = 0;
-  /** Index of the first column number, less that of the first value. */
+  /** Sparse rows: offset from the index of a value to the index of its column number. */
   #toIndex = 0;
   #target = 0;
   #x: Float32Array | undefined;

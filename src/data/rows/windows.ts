@@ -1,6 +1,5 @@
-// Rows of a file in a nearly random order, for programs that step by some rows at a time. A pass goes from window to
-// window: the rows of one lie in memory together. They come from short blocks that are drawn from the whole file, and
-// are shuffled.
+// Approximate shuffling of spilled rows, for mini-batch programs. A pass goes through windows, and one window's rows
+// are in memory at a time. A window is made of short blocks drawn from the whole file, and is then shuffled.
 //
 //   file     │ a │ b │ c │ d │ e │ f │ g │ h │ i │         the first rows of each block may be held out
 //   pass     │ f  b  i │ a  h  d │ g  c  e │               three windows
@@ -12,9 +11,9 @@ import { rowBytes } from './file-blocks.ts';
 import { spare } from './rooms.ts';
 import type { Tools } from './directory.ts';
 
-/** Windows of a pass at least, and the most bytes of one: a window is a small part of the data. */
+/** Minimum windows per pass, and maximum bytes per window, so that a window is a small part of the data. */
 const [windowsLeast, windowBytesMax] = [16, 2 ** 28];
-/** Blocks of a window, unless they would have too few or too many bytes to be read at once. */
+/** Target number of blocks per window, as far as `blockBytes`, the size of one read, allows. */
 const blocksOfWindow = 64;
 const blockBytes = { least: 2 ** 12, most: 2 ** 18 } as const;
 type Sizes = Pick<Samples, 'storage' | 'stride' | 'nonzeros' | 'rows' | 'spill'>;
@@ -32,19 +31,19 @@ export function windowBytes(data: Sizes, steps: number): number {
   return windows === 0 ? 0 : (spare * data.rows * rowBytes(data)) / windows;
 }
 
-/** Bytes that all batches of a pass take with their directory, besides rows in memory. */
+/** Memory for the batches of a pass and their directory, not counting rows that are in memory anyway. */
 export function batchBytes(data: Sizes, steps: number): number {
   const entries = data.spill === undefined ? data.rows : windowRows(data, steps, data.rows);
   return windowBytes(data, steps) + entries * 16;
 }
 
-/** Most rows of a window, where the steps take `rows` of the data. */
+/** Maximum rows per window, if a pass of `steps` steps covers `rows` rows. */
 export function windowRows(data: Sizes, steps: number, rows: number): number {
   const windows = windowsOf(data, steps);
   return windows === 0 ? 0 : Math.ceil((rows * Math.ceil(steps / windows)) / steps) + 1;
 }
 
-/** The window that a step takes its rows from, and all steps that do; of rows in memory there is one. */
+/** The window of a step, and the range of steps that share it. Data in memory is a single window. */
 export function windowOf(
   data: Sizes,
   steps: number,
@@ -56,8 +55,8 @@ export function windowOf(
 }
 
 /**
- * Turn number `turn` of a pass: a step, or the one before the steps of a window, in which its rows are brought. Steps and
- * windows are numbered from 0.
+ * Maps a turn of a pass to its action: a step, or the loading of a window, which precedes that window's steps. Steps
+ * and windows are numbered from 0.
  */
 export function turnOf(
   data: Sizes,
@@ -72,7 +71,7 @@ export function turnOf(
   return { step: turn - next };
 }
 
-/** Cuts ranges, one behind the other, at ascending places in the sequence of their rows. The last one is its end. */
+/** Splits the concatenation of `ranges` at the ascending positions `cuts`. The last cut must be the total length. */
 export function cutRanges(
   ranges: readonly Range[],
   cuts: readonly number[],
@@ -98,12 +97,12 @@ export const countOf = (ranges: readonly Range[]): number =>
 export type Windows = {
   /** Rows that are held out, in order. */
   readonly held: readonly Range[];
-  /** Ranges of rows of a window, in a pass whose order `seed` decides. */
+  /** The row ranges of a window, in the pass that is shuffled with `seed`. */
   rowsOf(seed: number, window: number): readonly Range[];
 };
 
 type Asked = {
-  /** Rows that the steps take, a part of the data set's rows. */
+  /** The range of the data set's rows that the steps cover. */
   readonly rows: Range;
   readonly steps: number;
   /** Share that is held out. */
@@ -149,8 +148,8 @@ export function openWindows(data: Samples, { rows, steps, held = 0 }: Asked): Wi
 }
 
 /**
- * Brings rows into memory until the next call, and writes their entries to `at`, one behind the other. `share`: one
- * of several threads writes only its own entries.
+ * Loads rows, valid until the next call, and writes their directory entries contiguously to `at`. With `share`, several
+ * threads split the work, and each writes only its own entries.
  */
 export type TakeRows = (
   ranges: readonly Range[],

@@ -1,5 +1,5 @@
-// Bytes between files of documents or rows and the shared memory, synchronously: for threads that compute,
-// and have nothing else to do until the bytes are there.
+// Synchronous I/O between a spill file and shared memory. It is for compute threads, which have nothing else to do
+// while they wait.
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
@@ -11,21 +11,21 @@ import { makeFolder } from '../written/file.ts';
 import type { SpillFile } from './places.ts';
 import { readInto } from '../bytes.ts';
 
-/** Bytes of a file, from `at` on, and where they are in memory. */
+/** `bytes` bytes at offset `at` of the file, and their `address` in memory. */
 export type Extent = { readonly at: number; readonly address: number; readonly bytes: number };
 
-/** A file by its path or, if it has no name any more, by its descriptor. */
+/** A file, identified by its path or, once unlinked, by its descriptor. */
 type Named = { readonly path: string; readonly descriptor?: number };
 
 export type OpenSpill = {
-  /** @throws ERR_DATA when the file ends before. */
+  /** @throws ERR_DATA if the file is too short */
   read(extent: Extent): void;
   write(extent: Extent): void;
 };
 
 /**
- * Makes the file of a load below `directory`, which may not exist yet. The file has no name, so the system frees its
- * space after any end of the process. Windows keeps the name of an open file; there `closeSpill` removes it.
+ * Creates the spill file under `directory`, which is created if needed. The file is unlinked at once, so the OS frees
+ * it however the process ends. Windows cannot unlink an open file; there `closeSpill` removes it.
  */
 export async function openSpill(directory: string, rank: number): Promise<SpillFile> {
   try {
@@ -42,7 +42,7 @@ export async function openSpill(directory: string, rank: number): Promise<SpillF
 const removeFolder = ({ path }: Named) =>
   rm(dirname(path), { recursive: true, force: true, maxRetries: 3 });
 
-/** Closes the file of a load, and removes what is left of it. */
+/** Closes a spill file, and removes it if it still exists. */
 export async function closeSpill(file: Named): Promise<void> {
   if (file.descriptor !== undefined) closeSync(file.descriptor);
   await removeFolder(file);

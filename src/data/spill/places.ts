@@ -1,29 +1,29 @@
-// Places of the numbers of samples, ratings and documents: addresses of the shared memory and, behind its 4 GiB, bytes
-// of the load's file. What is known of each row lies in memory.
+// A "place" locates the values of samples, ratings or documents. Below 4 GiB it is an address in shared memory; above,
+// an offset into the spill file. Per-row metadata always stays in memory.
 //
 //   0             4 GiB
 //   │ memory      │ file …
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
 
-/** The file of a load whose numbers do not fit into memory. */
+/** The spill file of a load whose values do not fit into memory. */
 export type SpillFile = {
   readonly path: string;
-  /** File descriptor for all threads of the process, if the file has no name any more. */
+  /** Descriptor shared by all threads of the process, since the file may be unlinked. */
   readonly descriptor?: number;
-  /** Share of the chunks whose rows stay in memory nevertheless, spread evenly over the data. */
+  /** Share of the chunks that stay in memory anyway, spread evenly over the data. */
   readonly kept?: number;
-  /** Bytes of memory that work on all of the data may take while it is read. */
+  /** Memory budget, in bytes, for operations on the whole data set during loading. */
   readonly room?: number;
-  /** Bytes of memory for arrays that a model makes of ratings; the others go into the file. */
+  /** Memory budget, in bytes, for the arrays that a model builds from ratings. The rest go into the file. */
   readonly arrayBytes?: number;
-  /** One i64: bytes that are taken. */
+  /** One i64: the number of bytes allocated so far. */
   readonly end: SharedArrayBuffer;
 };
 
 export const isInFile = (place: number): boolean => place >= limits.memoryBytes;
 
-/** The byte of the file that a place is. */
+/** Converts a place to a file offset. */
 export function byteOf(place: number): number {
   assert(isInFile(place), 'the numbers lie in the file');
   return place - limits.memoryBytes;
@@ -34,11 +34,11 @@ export function takeBytes({ end }: Pick<SpillFile, 'end'>, bytes: number): numbe
   return Number(Atomics.add(new BigInt64Array(end), 0, BigInt(bytes)));
 }
 
-/** Frees all of the file: what is in it is not needed any more. */
+/** Frees the whole file for reuse, discarding its contents. */
 export function freeBytes({ end }: Pick<SpillFile, 'end'>): void {
   Atomics.store(new BigInt64Array(end), 0, 0n);
 }
 
-/** Reserves space in the file, and returns its place: places of files begin above those of the memory. */
+/** Reserves space in the file, and returns it as a place: the offset plus the size of the memory. */
 export const takePlace = (file: SpillFile, bytes: number): number =>
   limits.memoryBytes + takeBytes(file, bytes);

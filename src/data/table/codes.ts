@@ -1,12 +1,12 @@
-// Texts that kernels know the meaning of, and among them the codes that stand for missing values in any column: 99,
-// -999, refused. The options of a training name the codes, and the schema keeps them.
+// Builds the lookup table of texts that kernels know, including the codes for missing values in any column: 99, -999,
+// "refused". The training options name these codes, and the schema stores them.
 import { SystemError } from '../../base/errors.ts';
 import type { KnownTask } from '../tasks.ts';
 
 /** Value of a known text that marks a missing cell: see assembly/parse/table.ts. */
 export const MISSING = -2;
 
-/** The codes one by one: `99,-999` are two. @throws ERR_CONFIG for an empty one */
+/** Splits the option into codes: `99,-999` gives two. @throws ERR_CONFIG for an empty code */
 export function codesOf(given: readonly (string | number)[] = []): readonly string[] {
   const codes = given.flatMap((code) => String(code).split(',')).map((code) => code.trim());
   if (codes.includes('')) {
@@ -23,7 +23,7 @@ export function spellingsOf(code: string): readonly string[] {
   return [...new Set([code, ...['', '.0', '.00', ',0', ',00'].map((end) => whole + end)])];
 }
 
-/** For a record of a plan, a text sets column `to` to a value. */
+/** In plan record `record`, the cell `text` sets output column `to` to `value`. */
 export type KnownText = readonly [text: string, record: number, to: number, value: number];
 
 /** Task that puts texts into a table for kernels. */
@@ -35,7 +35,7 @@ export const knownTask = (known: readonly KnownText[]): KnownTask => ({
   values: Float64Array.from(known, ([, , , value]) => value),
 });
 
-/** The codes as missing cells of some records. */
+/** Entries that mark each code as a missing cell, in each of the given plan records. */
 export function knownCodes(records: readonly number[], codes: readonly string[]): KnownText[] {
   const texts = codes.flatMap(spellingsOf);
   return records.flatMap((record) => texts.map((text) => [text, record, MISSING, 0] as const));

@@ -45,7 +45,7 @@ function plainLabel(probe: Probe, options: SamplesOptions): number | undefined {
     return undefined;
   const schema = like?.schema;
   const hasNone = labels === 'none' && like === undefined;
-  // A label that is named but not used is a column to leave out.
+  // A label column that is named but not used must be dropped, which needs the full examination.
   if (hasNone && label !== 'last') return undefined;
   const columns = namedColumns(shape);
   if (like === undefined && fieldsOf(columns, options).length > 0) return undefined;
@@ -62,7 +62,7 @@ function plainLabel(probe: Probe, options: SamplesOptions): number | undefined {
         feature.kind === 'number' &&
         feature.part === undefined &&
         feature.missing === undefined &&
-        // 1.234 may be a thousand and more.
+        // With a decimal comma, 1.234 means 1234.
         feature.form?.decimal !== ',',
     );
     if (!order || !numbers || fields !== schema.features.length + (at >= 0 ? 1 : 0))
@@ -71,7 +71,7 @@ function plainLabel(probe: Probe, options: SamplesOptions): number | undefined {
   if (isOpenLabel(shape, at, options)) return undefined;
   if (texts.some((field) => field !== at)) return undefined;
   if (schema !== undefined) return at;
-  // The full examination tells whether rising columns count the rows.
+  // The full examination decides whether an ascending column is a row index.
   if (rising.some((field) => field !== at && !isMeasureName(headings[field] ?? '')))
     return undefined;
   const plain = !hasHeader || names.every((name, field) => field === at || isPlainName(name));
@@ -130,15 +130,15 @@ function columnsByPlace(
 }
 
 /**
- * True if the classes are free texts, dates, parts of a data set, or only one: another column may be the one to
- * predict.
+ * True if the classes look wrong: free texts, dates, split names, or a single class. Another column may then be the
+ * label.
  */
 function areOddClasses({ classes, rows }: LoadedSamples): boolean {
   if (isMoment(classes[0] ?? '') || areParts(classes)) return true;
   return classes.length === 1 || (classes.length > rows / 2 && !classes.every(isNumber));
 }
 
-/** True if the full examination may find rows to leave out, totals or without a label, or another column to predict. */
+/** True if the full examination may find rows to drop (totals, missing labels), or a better label column. */
 async function needsCloserLook(
   session: Session,
   samples: LoadedSamples,

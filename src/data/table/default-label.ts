@@ -1,4 +1,4 @@
-// Describes the label of a table, and chooses it where no option names one. It is the last, unless its cells cannot be an answer:
+// Chooses the label of a table if no option names one. It is the last column, unless that cannot be a target:
 //
 //     tenure  churn  customer_id      churn, since the last column names the rows
 //     rooms   price  notes            price, since the last column has free text
@@ -26,7 +26,7 @@ import { findColumn, namedColumns } from './find-columns.ts';
 
 export type DefaultLabel = {
   readonly column: ColumnFacts | undefined;
-  /** Set where it is not the last one. */
+  /** Set if the chosen column is not the last. */
   readonly doubt?: string;
 };
 
@@ -41,8 +41,8 @@ const reasons = {
 } as const;
 
 /**
- * True if all filled cells of a column are the same. Beside gaps such a value may mean yes: a column with the name of
- * an answer is then not constant.
+ * True if all filled cells of a column are the same. Exception: in a column named like a target, one value plus gaps
+ * may mean yes and no.
  */
 export function isConstant(column: ColumnFacts): boolean {
   const { missing, rows, numbers, texts, many, heading } = column;
@@ -59,11 +59,11 @@ function areYears(column: ColumnFacts): boolean {
 const hasYears = (column: ColumnFacts) =>
   areYears(column) && hasIntegers(column) && isYearName(column.heading);
 
-/** True for moments as years with a fraction, 2007.667, in a column such as date. */
+/** True for fractional years, such as 2007.667, in a column with a name like "date". */
 const hasYearFractions = (column: ColumnFacts) =>
   areYears(column) && !hasIntegers(column) && isTimeName(column.heading);
 
-/** True for numbers or codes of people, 17 or S17, each of whom has several rows. */
+/** True for a column of person ids, such as 17 or S17, with several rows per person. */
 function hasPeople({ heading, numbers, texts, many }: ColumnFacts, all: number): boolean {
   const areCodes = !many && texts.size > 0 && [...texts.keys()].every((text) => /\d/.test(text));
   return isPersonName(heading) && (numbers === all || areCodes);
@@ -73,14 +73,14 @@ type Table = {
   readonly habits: Habits;
   readonly table: TableOptions;
   readonly named: boolean;
-  /** Options that give a column another role, by its number. */
+  /** Maps a column index to the option that gives that column another role. */
   readonly roles: ReadonlyMap<number, string>;
 };
 
 const judgementOf = (column: ColumnFacts, { habits, table }: Table): Judgement =>
   judgeColumn(column, habits, { ...table, named: true }).judgement;
 
-/** The reason why a column is no answer; undefined where it may be one. */
+/** Why a column cannot be the label; undefined if it can. */
 function whyNone(column: ColumnFacts, table: Table): string | undefined {
   const role = table.roles.get(column.at);
   if (role !== undefined) return `is that of --${role}`;
@@ -92,14 +92,14 @@ function whyNone(column: ColumnFacts, table: Table): string | undefined {
   const { heading, many, numbers } = column;
   const isRemark = numbers === 0 && isRemarkName(heading);
   if (judgement.kind !== 'out') return isRemark ? 'has remarks' : undefined;
-  // Only some texts of such a column are counted, so they may repeat all the same, as classes do.
+  // The list of distinct texts is truncated, so they may still repeat, as classes do.
   const mayRepeat = many && present(column) > 2 * CATEGORIES && isPlainName(heading);
   const isAnswer = hasAnswerWord(heading) && !namesRows(heading);
   const isOpen = judgement.why !== 'text' && (mayRepeat || isAnswer);
   return isOpen ? undefined : reasons[judgement.why];
 }
 
-/** The reason why the last column, though it may be an answer, is probably none beside a column such as price. */
+/** Why the last column is an unlikely label, given another column with a name like "price"; else undefined. */
 function whyHardly(last: ColumnFacts, others: readonly ColumnFacts[]): string | undefined {
   if (!others.some(({ heading }) => hasAnswerWord(heading))) return undefined;
   if (hasYears(last)) return 'has years';
@@ -133,7 +133,7 @@ export function defaultLabel(columns: readonly ColumnFacts[], table: Table): Def
   return { column, doubt };
 }
 
-/** Doubt about the last column as the label, if another column has the usual name of one. */
+/** Warns if the last column was taken as the label although another column has a typical label name. */
 export function labelDoubt(
   { path, shape }: Probe,
   label: Pick<LabelChoice, 'name' | 'isGuessed' | 'notLast'> | undefined,

@@ -1,4 +1,4 @@
-// Notes and doubts about the reading of a table. A training and inspect say the same.
+// Notes and warnings about how a table was read, shared by training and `inspect`.
 import { dayText } from '../../base/day-text.ts';
 import type { Parsed } from '../load/files.ts';
 import { quoted } from '../parse/codes.ts';
@@ -9,13 +9,13 @@ import type { SamplesOptions } from '../load/sample-options.ts';
 import { plainRange, type ColumnFacts } from './facts.ts';
 import type { FeatureColumn } from './schema.ts';
 
-/** A feature, and the outcome of reading its cells: their numbers, and the cells that could not be read. */
+/** A feature with the statistics of its parsed values, and the cells that could not be read. */
 export type Tallied = Record<'sum' | 'count' | 'least' | 'largest', number> & {
   readonly feature: FeatureColumn;
   unread?: UnreadCells & { readonly path: string };
 };
 
-/** Adds up the tallies of all blocks, for each feature of a table with so many fields. */
+/** Sums the tallies of all blocks for each feature. `fields`: number of columns in the file. */
 export function tallied(
   { pieces }: Parsed,
   fields: number,
@@ -46,7 +46,7 @@ export function tallied(
 
 const asDays = 'train with "days ago", as of the day when each table was written';
 
-/** Notes on columns of dates: rows of later files lie beyond the dates that a model learns from. */
+/** Notes on date columns: future rows will have dates beyond the training range. */
 export function dateNotes(cells: readonly Tallied[], { like }: SamplesOptions): string[] {
   return cells.flatMap(({ feature, largest }): string[] => {
     if (feature.kind !== 'date' || feature.part !== undefined) return [];
@@ -64,7 +64,7 @@ export function cellDoubts(cells: readonly Tallied[], { like, coded }: SamplesOp
   return cells.flatMap(({ feature, unread: found }): string[] => {
     if (found === undefined || (feature.part?.of === 'number' && feature.part.nth > 0)) return [];
     const { cells: wrong, path, line, text } = found;
-    // A line of names between the rows, which is left out.
+    // A repeated header line, which is dropped anyway.
     if (text === (feature.heading ?? feature.name)) return [];
     const told = (one: string, several: string) =>
       `${path}:${line}: ${nameOf(feature)}: ${wrong === 1 ? `1 cell ${one}` : `${wrong} cells ${several}`}, such as ${quoted(text)}`;
@@ -77,7 +77,7 @@ export function cellDoubts(cells: readonly Tallied[], { like, coded }: SamplesOp
       const remedy = `; --categorical ${reference(feature)} takes the column as texts`;
       return [like === undefined ? missing + remedy : missing];
     }
-    // Codes of a training set leave out its rare categories.
+    // Coded training data omits its own rare categories, so do not warn about them.
     if (!('categories' in feature) || feature.aside || (like === undefined && coded === true))
       return [];
     const lacks = 'that the training data does not have';
@@ -90,7 +90,7 @@ function droppedText(rows: number, lacking: string): string {
   return `${rows} rows have no ${lacking} and are left out`;
 }
 
-/** Doubts about rows left out. `lacking`: what a row without a label lacks; undefined if rows need no label. */
+/** Warnings about dropped rows. `lacking`: the word for the missing label; undefined if rows need no label. */
 export const rowDoubts = (
   { dropped, broken }: Parsed,
   path: string,
@@ -105,7 +105,7 @@ const CURRENCIES = /[$€£¥]/g;
 const sampleOf = ({ texts, odd }: ColumnFacts, pattern: RegExp) =>
   [...texts.keys(), odd?.text ?? ''].find((text) => pattern.test(text));
 
-/** 5 % beside 0.05: the numbers without a sign are all shares. */
+/** Detects 5 % mixed with 0.05: percentages in a column whose plain numbers are all in [0, 1]. */
 function percentages(column: ColumnFacts): string | undefined {
   const { least, largest } = plainRange(column);
   const percent = sampleOf(column, /%$/);
@@ -120,14 +120,14 @@ function currencies({ texts }: ColumnFacts): string | undefined {
   return `amounts in ${[...found].join(' and ')} count alike`;
 }
 
-/** 0,125 shows that a comma separates fractions, and 0.125 that a point does: then 1,234 may be either. */
+/** Detects mixed decimal separators, such as 0,125 and 0.125, which make 1,234 ambiguous. */
 function decimalSigns({ points, commas, eithers, fractions, ...column }: ColumnFacts) {
   const areUnclear = points + commas > eithers && column.pointed.largest > column.comma.largest;
   if (eithers === points || fractions === 0 || !areUnclear) return undefined;
   return 'some cells have a decimal point and others a decimal comma, and "1,234" counts as thousands';
 }
 
-/** Doubts about numbers that mean different things in one column, though each can be read. */
+/** Warnings about columns whose numbers are all readable but mix units or notations. */
 export function mixedDoubts(columns: readonly ColumnFacts[]): readonly string[] {
   return columns.flatMap((column) =>
     [percentages(column), currencies(column), decimalSigns(column)].flatMap((found) =>

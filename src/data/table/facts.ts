@@ -1,5 +1,5 @@
-// Facts about the columns of a table: a record of 400 bytes for each, which assembly/parse/profile.ts writes for some
-// lines. Records of consecutive lines add up to the records of the whole table.
+// Column statistics ("facts") of a table. assembly/parse/profile.ts writes a 400-byte record per column for a range of
+// lines. Merging the records of consecutive ranges gives the facts of the whole table.
 import { assert } from '../../base/assert.ts';
 import type { PlacedPiece } from '../load/files.ts';
 import type { CsvShape } from '../probe/shapes.ts';
@@ -9,27 +9,24 @@ import { namedColumns, type Named } from './find-columns.ts';
 export const FACTS_BYTES = 400;
 const WORDS = FACTS_BYTES / 4;
 
-/** Places of the counts in a record, in words of 4 bytes. */
+/** Offsets of the counts in a record, in 4-byte words. */
 const counts = {
   missing: 0,
-  /** Plain numbers, and those whose point cannot separate thousands. */
+  /** Plain numbers, and how many of them have a point that cannot be a thousands separator. */
   numbers: 1,
   fractions: 2,
-  /** Plain numbers with a zero in front: codes such as 01234. */
+  /** Plain numbers with a leading zero: codes such as 01234. */
   codes: 3,
-  /**
-   * Plain numbers that are 1 more than the number before, and all plain numbers that are larger than the number
-   * before.
-   */
+  /** Plain numbers that exceed the previous one by exactly 1 (`steps`), and by any amount (`rises`). */
   steps: 4,
   rises: 5,
   /** Texts that are neither plain numbers nor missing. */
   others: 6,
-  /** Other texts that can be read with a decimal point, with a decimal comma, and in one of these ways. */
+  /** Other texts that parse as a number with a decimal point, with a decimal comma, and with at least one of them. */
   points: 7,
   commas: 8,
   eithers: 9,
-  /** Texts that are a date in any form, and dates with a year of two digits first. */
+  /** Texts that are a date in any format, and dates that start with a two-digit year. */
   dateTexts: 10,
   shortYears: 11,
   /** Numbers such as <0.1, with a unit or without. */
@@ -38,7 +35,7 @@ const counts = {
   /** Texts that are no number, date or time. */
   unread: 14,
   otherUnits: 15,
-  /** Dates that can be read with the day first, and with the month first: two of the forms of assembly/parse/dates.ts. */
+  /** Dates that are valid day-first, and valid month-first: two of the formats in assembly/parse/dates.ts. */
   dayFirsts: 18,
   monthFirsts: 19,
   /** Numbers with the column's unit, by decimal sign as above. */
@@ -47,10 +44,7 @@ const counts = {
   unitEithers: 24,
 } as const;
 
-/**
- * Places of the remaining facts in a record, in words of 4 bytes: number and address of the line with the first text,
- * and flags.
- */
+/** Offsets of other fields in a record, in 4-byte words: the line and address of the first text, and flags. */
 export const word = {
   others: counts.others,
   line: 25,
@@ -59,13 +53,13 @@ export const word = {
   dated: 29,
   timeBits: 30,
 } as const;
-/** First words of longer entries: 8, 16 and 32 bytes. */
+/** Word offsets of the longer fields, which have 8, 16 and 32 bytes. */
 const [UNREAD_BITS, UNIT, NUMBER_BITS] = [32, 34, 38];
 
-/** Places of numbers of 8 bytes in a record, in units of 8 bytes. */
+/** Offsets of the f64 fields in a record, in units of 8 bytes. */
 const doubles = { textBytes: 23, first: 24, last: 25 } as const;
 
-/** Places of ranges in a record, in units of 8 bytes. */
+/** Offsets of the ranges (sum, minimum, maximum) in a record, in units of 8 bytes. */
 const ranges = {
   /**
    * Plain numbers. `grouped` has numbers like 1.234, which are thousands in a column with decimal commas; `plain` has
@@ -93,12 +87,12 @@ export type ColumnFacts = Readonly<Record<keyof typeof counts | keyof typeof dou
     readonly unitFirst: boolean;
     /** Bits for how times are written. */
     readonly timeBits: number;
-    /** A bit for each of the `unread` texts. */
+    /** A 64-bit hash set of the `unread` texts: each text sets one bit. */
     readonly unreadBits: bigint;
     readonly odd:
       | { readonly path: string; readonly line: number; readonly text: string }
       | undefined;
-    /** Bitmap of 256 places. Each plain number sets one place: the set places give an estimate of the distinct numbers. */
+    /** A 256-bit sketch: each plain number sets one bit, so the set bits estimate the number of distinct values. */
     readonly numberBits: Uint8Array;
     /** Distinct texts and their counts. The list is incomplete if `many` or `dated`. */
     readonly texts: Map<string, number>;
@@ -117,7 +111,7 @@ const both = (one: Range, other: Range): Range => ({
   largest: Math.max(one.largest, other.largest),
 });
 
-/** Number of the cells whose text passes a test. */
+/** Counts the cells whose text passes `test`. */
 export const cellsWith = (
   texts: Iterable<readonly [string, number]>,
   test: (text: string) => boolean,
@@ -132,7 +126,7 @@ export function distinctNumbers({ numberBits }: ColumnFacts): number {
 
 export const plainRange = ({ plain, grouped }: ColumnFacts): Range => both(plain, grouped);
 
-/** All numbers of a column, by its decimal sign. */
+/** The range of all numbers in a column, read with this decimal separator. */
 export function numberRange(column: ColumnFacts, decimal: ',' | '.'): Range {
   if (decimal === '.') return both(plainRange(column), column.pointed);
   const { sum, least, largest } = column.grouped;
@@ -140,7 +134,7 @@ export function numberRange(column: ColumnFacts, decimal: ',' | '.'): Range {
   return both(both(column.plain, thousands), column.comma);
 }
 
-/** The records in `facts`. Records from another host may begin at any byte, and are then copied. */
+/** Typed views of the records in `facts`. Records from another host may be unaligned, and are then copied. */
 export function openRecords(facts: Uint8Array) {
   const bytes = facts.byteOffset % 8 === 0 ? facts : facts.slice();
   const { buffer, byteOffset: at, length } = bytes;
@@ -182,7 +176,7 @@ function addNumbers(to: Records, from: Records, at: number): void {
   join(to.i32, from.i32, at + NUMBER_BITS, at + NUMBER_BITS + 7);
 }
 
-/** Adds numbers with a unit. Numbers with another unit than the first one are only counted. */
+/** Merges the counts of numbers with a unit. If the unit differs from the first one seen, they go to `otherUnits`. */
 function addMeasures(to: Int32Array, from: Int32Array, at: number): void {
   const unit = at + UNIT;
   const isNone = to[unit] === 0;

@@ -1,5 +1,5 @@
-// Values that look like codes for missing cells: 999 among ages, −1 among counts. inspect reports all of them, a
-// training only those that can hardly be anything else.
+// Finds sentinel values that probably mean "missing": 999 among ages, −1 among counts. `inspect` reports all of them;
+// training reports only the clear cases.
 import type { Session } from '../load/session.ts';
 import { distinctNumbers, plainRange, type ColumnFacts } from './facts.ts';
 import { nameOf } from './names.ts';
@@ -8,16 +8,16 @@ import { profile } from './profile.ts';
 import type { Probes } from '../probe/shapes.ts';
 
 const CODE = /^-?(9{2,}|8{2,}|7{2,})(\.0+)?$|^-[19](\.0+)?$/;
-/** Codes that are worth another look at the table before a training. */
+/** Codes that are suspicious enough to justify another pass over the table before training. */
 const CLEAR_CODE = /^-?(9{2,}|8{2,}|7{2,})$/;
-/** Beside at most this number of distinct values, −1 may be a value itself. */
+/** In a column with at most this many distinct values, −1 may be a real value. */
 const DISTINCT = 10;
 
 type Code = { readonly at: number; readonly text: string; readonly cells: number };
 
 /**
- * If one end of a column is far from all other numbers, at most this share of the whole numbers in its range occurs:
- * a half, and a margin for the estimate.
+ * If the minimum or maximum is a far outlier, at most half of the integers in the column's range occur. This threshold
+ * adds a margin for the error of the distinct count.
  */
 const FILLED = 0.7;
 
@@ -30,13 +30,13 @@ function endsWith(column: ColumnFacts, code: RegExp): boolean {
 export function mayHaveCode(column: ColumnFacts): boolean {
   const { least, largest } = plainRange(column);
   const distinct = distinctNumbers(column);
-  // Ages from 18 to 99 need no other look at the file.
+  // A densely filled range, such as ages from 18 to 99, needs no second pass.
   const isFilled = distinct < Infinity && distinct > FILLED * (largest - least + 1);
   if (isFilled && hasIntegers(column)) return false;
   return endsWith(column, CLEAR_CODE);
 }
 
-/** Codes that repeat and are the least or the largest of their column. */
+/** Codes that occur more than once, and are the minimum or maximum of their column. */
 function codesIn(column: ColumnFacts): Code[] {
   const { least, largest } = plainRange(column);
   return [...column.texts]
@@ -46,7 +46,7 @@ function codesIn(column: ColumnFacts): Code[] {
     .map(([text, cells]) => ({ at: column.at, text, cells }));
 }
 
-/** True if a code is further from the other numbers of its column than these are from one another. */
+/** True if a code's distance from the other numbers of its column exceeds their range. */
 function isFar(code: number, others: ColumnFacts, distinct: number): boolean {
   const { least, largest } = plainRange(others);
   if (others.numbers === 0) return false;

@@ -22,7 +22,7 @@ function unknownColumn(columns: readonly Named[], text: string, option: string):
   return new SystemError('ERR_CONFIG', `${rule}, got "${text}"${guess}\nit has ${known}`);
 }
 
-/** All columns that a text names; none if several have it in different capitals. */
+/** The columns that `text` names: by heading, unique name, case-insensitive name if unambiguous, or index. */
 function columnsNamed(columns: readonly Named[], text: string): readonly Named[] {
   const headed = columns.filter(({ heading }) => heading === text);
   if (headed.length > 0) return headed;
@@ -50,7 +50,7 @@ export function findColumns(
   return found;
 }
 
-/** Finds one column. @throws ERR_CONFIG where none has the name, or several have it. */
+/** Finds exactly one column. @throws ERR_CONFIG if the name matches no column, or several */
 export function findColumn(columns: readonly Named[], text: string, option: string): number {
   const named = columnsNamed(columns, text.trim());
   const [first] = named;
@@ -81,7 +81,7 @@ function requireLike(first: Probe, other: Probe): void {
   throw errorAt(other.path, 1, 1, rule, found);
 }
 
-/** Files that follow one another have the same columns in the same order. @throws ERR_DATA */
+/** Checks that all files have the same columns in the same order. @throws ERR_DATA */
 export function requireSameColumns([first, ...others]: Probes): void {
   for (const other of others) requireLike(first, other);
 }

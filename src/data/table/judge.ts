@@ -1,5 +1,5 @@
-// Judges the kind of each column of a table by all of its cells, and decides its use. If another reading is
-// plausible, the judgement has a doubt with the option that decides.
+// Infers the type of each column from all its cells, and decides how to use it. If another reading is plausible, the
+// judgement carries a warning ("doubt") that names the overriding option.
 import { truthPairs } from '../../base/truths.ts';
 import { readerOf } from '../cells/read.ts';
 import { roleOf } from '../open/parts.ts';
@@ -23,10 +23,10 @@ import type { TableOptions } from '../load/sample-options.ts';
 import { groupsOf } from '../lists.ts';
 import { foldedLabel } from '../load/classes.ts';
 
-/** Conventions for numbers and dates in a file: clear columns decide for the others. */
+/** A file's conventions for numbers and dates. Unambiguous columns decide them for the ambiguous ones. */
 export type Habits = { readonly decimal: ',' | '.'; readonly dayFirst: boolean };
 
-/** The kind of a column, and the reading of its cells: operations of assembly/parse/table.ts. */
+/** The type of a column, and how to read its cells. These are the operations of assembly/parse/table.ts. */
 export type Judgement =
   | { readonly kind: 'number'; readonly form: CellForm }
   | { readonly kind: 'date'; readonly form: CellForm }
@@ -36,13 +36,13 @@ export type Judgement =
   | { readonly kind: 'choices'; readonly choices: readonly string[]; readonly separator: string }
   | { readonly kind: 'words' }
   | { readonly kind: 'category'; readonly categories: readonly string[] }
-  /** The categories are not all known yet, as some are numbers: another profile lists them. */
+  /** The categories are not all known yet, because some are numbers. A second profiling pass lists them. */
   | { readonly kind: 'category'; readonly categories: undefined }
   | { readonly kind: 'out'; readonly why: Reason };
 
 export type Judged = {
   readonly judgement: Judgement;
-  /** Assumptions with a plausible alternative, with the option that decides. */
+  /** Warnings about guesses that could be wrong. Each names the option that overrides it. */
   readonly doubts: readonly string[];
   readonly notes?: readonly string[];
 };
@@ -51,13 +51,13 @@ const judged = (judgement: Judgement, doubts: readonly string[] = []): Judged =>
   return { judgement, doubts };
 };
 const out = (why: Reason, doubts: readonly string[] = []) => judged({ kind: 'out', why }, doubts);
-/** A column of categories, some of which are numbers: another profile lists the categories. */
+/** A categorical column with numeric values, which a second profiling pass must list. */
 const openCategories = { kind: 'category', categories: undefined } as const;
 
-/** Most categories of a column: by default, and for columns that --categorical names. */
+/** Maximum number of categories: by default, and for a column named in --categorical. */
 export const CATEGORIES = 1000;
 export const CATEGORIES_MAX = 65_536;
-/** Least number of rows for each value of an identifier that can be a category: shops are, customers are not. */
+/** Minimum mean rows per value for an id column to be a category: shop ids usually qualify, customer ids do not. */
 const ROWS_EACH = 5;
 
 function areTruths(texts: readonly string[]): boolean {
@@ -65,11 +65,11 @@ function areTruths(texts: readonly string[]): boolean {
   return found.size === 2 && truthPairs.some((pair) => pair.every((text) => found.has(text)));
 }
 
-/** The reason why a column whose cells differ in most rows has no categories; undefined when it has some. */
+/** If a column has too many distinct values to be a category, says whether it is text or an identifier. */
 export function tooDistinct(column: ColumnFacts): Reason | undefined {
   const { texts, others, textBytes, many } = column;
   const all = present(column);
-  // Two values tell members from others; they name nobody.
+  // An id-like name with only two values is a flag, such as "member", not an identifier.
   const mayName = isIdName(column.heading) && texts.size > 2;
   const repeats = !mayName || all >= ROWS_EACH * texts.size;
   const isName = !repeats || (all > 3 && texts.size >= all) || (all >= 20 && texts.size > all / 2);
@@ -77,7 +77,7 @@ export function tooDistinct(column: ColumnFacts): Reason | undefined {
   return textBytes / Math.max(others, 1) > 25 ? 'text' : 'identifier';
 }
 
-/** Two categories that are probably one, written in two ways. */
+/** Warns of two categories that are probably different spellings of one. */
 function alikeDoubts(column: ColumnFacts, categories: readonly string[]): readonly string[] {
   const [one, other] =
     [...groupsOf(categories, foldedLabel).values()].find((all) => all.length > 1) ?? [];
@@ -86,7 +86,7 @@ function alikeDoubts(column: ColumnFacts, categories: readonly string[]): readon
   return [`${nameOf(column)} has ${pair}, which count as two; write them alike to make them one`];
 }
 
-/** A number with a unit, or with a blank and any word: 3 boxes and 5 bottles are measures, 12a and 12b are houses. */
+/** A number with a unit, or with a space and a word. "3 boxes" is a measurement; 12a is a house number. */
 const MEASURE =
   /^[+-]?[\d.,' ]*\d(?: ?([µmkcd]?[glm]|[kmg]?w|[km]?v|t|lbs?|oz|in|ft|yd|mi|m²|sqm|sqft|ha|[kmgt]i?b|[km]?hz|°[cf]|[%‰])| (\p{L}{3,}))\.?$/iu;
 
@@ -101,13 +101,13 @@ function unitDoubts({ texts, ...column }: ColumnFacts): readonly string[] {
   return [`${nameOf(column)} has numbers in ${some}; write all in one unit to make them numbers`];
 }
 
-/** True for texts that say which part of a data set a row is in: Training, PublicTest. */
+/** True if the texts name the splits of a data set: Training, PublicTest. */
 export function areParts(texts: readonly string[]): boolean {
   const roles = new Set(texts.map(roleOf));
   return roles.size > 1 && roles.has('train') && !roles.has(undefined);
 }
 
-/** Judges a column of texts: truth values, categories, and texts with too many different values. */
+/** Classifies a text column as boolean or categorical, or drops it if it has too many distinct values. */
 function judgeTexts(column: ColumnFacts): Judged {
   const { numbers, dated, many } = column;
   const categories = [...column.texts.keys()].sort();
@@ -125,7 +125,7 @@ function judgeTexts(column: ColumnFacts): Judged {
 const COUNTED_ROWS = 20;
 /** Numbers between these may be years. */
 const YEARS = [1800, 2100] as const;
-/** Least share of steps of 1 in a column that numbers the rows, after some rows were left out. */
+/** Minimum share of +1 steps in a row index from which some rows were removed. */
 const STEPS_LEFT = 0.5;
 
 /** True for 0 1 2 … or 1 2 3 … over the whole table. */
@@ -133,7 +133,7 @@ function countsRows({ rows, numbers, steps, first }: ColumnFacts): boolean {
   return rows > 1 && numbers === rows && steps === rows - 1 && (first === 0 || first === 1);
 }
 
-/** True for whole numbers that ascend from any number on, mostly by 1: rows may have been left out. */
+/** True for integers that ascend from any start, mostly by 1: a row index with gaps. */
 function countsMostRows(column: ColumnFacts): boolean {
   const { rows, numbers, rises, steps, first, last } = column;
   const isRising = rows >= COUNTED_ROWS && numbers === rows && rises === rows - 1;
@@ -144,8 +144,8 @@ function countsMostRows(column: ColumnFacts): boolean {
 }
 
 /**
- * True if whole numbers could number the rows, also those of a table that was cut out of another, or shuffled: the
- * range from the least to the largest is at least as long as the table.
+ * True if a column could be a row index, even a shuffled or filtered one: it has non-negative integers whose range is
+ * at least as large as the number of rows.
  */
 function couldNumberRows(column: ColumnFacts): boolean {
   const { least, largest } = plainRange(column);
@@ -153,7 +153,7 @@ function couldNumberRows(column: ColumnFacts): boolean {
   return isWhole && column.rows > 1 && largest - least >= column.rows - 1;
 }
 
-/** Judges a column of a table with names that numbers or names its rows, or things that rows belong to. */
+/** Detects an index or id column in a table with a header. It may identify the rows, or groups of rows. */
 function judgeIdentifier(column: ColumnFacts): Judged | undefined {
   const { heading: name } = column;
   if (name === '' || INDEX_NAME.test(name)) {
@@ -166,14 +166,14 @@ function judgeIdentifier(column: ColumnFacts): Judged | undefined {
   }
   const all = present(column);
   if (!isIdName(name) || column.numbers < all || !hasIntegers(column)) return undefined;
-  // An estimate: if it leaves a doubt, the texts are counted.
+  // This is an estimate. In a borderline case, the second profiling pass counts exactly.
   const distinct = distinctNumbers(column);
-  // Two numbers tell members from others; they name nobody.
+  // Only two values make a flag, such as "member", not an identifier.
   if (Math.round(distinct) <= 2) return undefined;
   return distinct * ROWS_EACH > 2 * all ? out('identifier') : judged(openCategories);
 }
 
-/** Days of a spreadsheet from 1990 to 2049, and seconds since 1970 from 1990 to 2039. */
+/** Plausible ranges: spreadsheet serial days for 1990 to 2049, and Unix seconds for 1990 to 2039. */
 const SERIAL = [32_874, 54_789] as const;
 const SECONDS = [631_152_000, 2_208_988_800] as const;
 
@@ -184,28 +184,28 @@ function isMonth(value: number): boolean {
 }
 
 /**
- * True for dates written as one number each: 20210304, 20210304123000, 01.2023, the day 44259 of a spreadsheet, or
- * 1614861000, the seconds or milliseconds since 1970 in columns such as created_at.
+ * True for dates written as plain numbers: 20210304, 20210304123000, 01.2023, the spreadsheet day 44259, or Unix
+ * seconds or milliseconds (1614861000) in a column such as created_at.
  */
 function hasNumberedDates(column: ColumnFacts): boolean {
   const { least, largest } = plainRange(column);
   if (column.numbers < present(column)) return false;
   const ends = [least, largest, column.first, column.last];
-  // Other numbers below 13 have no zero in front.
+  // Ordinary numbers below 13 have no leading zero.
   if (column.codes > 0 && ends.every(isMonth)) return true;
   if (least >= SERIAL[0] && largest <= SERIAL[1]) return isDateName(column.heading);
   const isWithin = (unit: number) => least >= unit * SECONDS[0] && largest < unit * SECONDS[1];
   if (isWithin(1) || isWithin(1000)) return isEventTimeName(column.heading) && hasIntegers(column);
   const unit = least > 1e13 ? 1e6 : 1;
   if (least < unit * 19_000_101 || largest >= unit * 22_001_232) return false;
-  // The first, last, least and largest number must be days: for other numbers of this size this is unlikely.
+  // Without a date-like name, the first, last, minimum and maximum must all be valid dates, which is rarely chance.
   return DATE_NAME.test(column.heading) || !ends.map(numberedDay).some(Number.isNaN);
 }
 
-/** Number of texts that are read first, to pass quickly over columns without dates. */
+/** Number of texts tried first, to reject non-date columns quickly. */
 const SHOWING = 20;
 
-/** A column of dates that only TypeScript reads (cells/written-dates.ts); undefined for any other column. */
+/** Detects dates that the kernel cannot parse, but cells/written-dates.ts can; else undefined. */
 function judgeWritten({ texts, many, dated, numbers }: ColumnFacts, all: number, habits: Habits) {
   if (many || dated || numbers > 0) return undefined;
   const form: CellForm = { dayFirst: habits.dayFirst, written: true };
@@ -218,10 +218,10 @@ function judgeWritten({ texts, many, dated, numbers }: ColumnFacts, all: number,
 
 /** 9999-12-31 as days since 1970. */
 const FOREVER = 2_932_896;
-/** A year of two digits behind a day and a month: 04.03.01, 4-Mar-01. */
+/** A two-digit year after the day and month: 04.03.01, 4-Mar-01. */
 const SHORT_YEAR = /^\d\d?(?:([-/.])\d\d?\1|[-/. ]*[a-z]+[-/. ]*)\d\d(?!\d)/i;
 
-/** A column of dates, and the order of day and month by which they are read; undefined for any other column. */
+/** Detects a date column and its order of day and month; undefined for any other column. */
 function judgeDate(
   column: ColumnFacts,
   habits: Habits,
@@ -233,7 +233,7 @@ function judgeDate(
   if (dateTexts === 0 || !enough(dateTexts, all)) return judgeWritten(column, all, habits);
   const missing = marks.texts.length > 0 && { missing: marks.texts };
   const notes = marksNote(column, marks);
-  // Only a year of two digits at the beginning makes all texts dates: 95/01/26 beside 01/03/04.
+  // Some texts are valid only with a leading two-digit year: 95/01/26 next to 01/03/04.
   if (shortYears > Math.max(day, month) && enough(shortYears, all)) {
     const form = { dayFirst: true, yearFirst: true as const, ...missing };
     return { judgement: { kind: 'date', form }, doubts: [], notes };

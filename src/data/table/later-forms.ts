@@ -1,5 +1,5 @@
-// Reads the columns of a later file in the terms of a model: by their recorded forms, cell by cell, so that a row
-// means the same in a file of its own, among others, and in a program.
+// Reads the columns of a file given to a trained model, using the cell formats stored in its schema. A row therefore
+// means the same alone in a file, among other rows, and passed in by a program.
 import { amountIn } from '../cells/amounts.ts';
 import { western } from '../cells/western.ts';
 import type { ColumnFacts } from './facts.ts';
@@ -15,7 +15,7 @@ import { errorAt, quoted } from '../parse/codes.ts';
 type LaterFile = {
   readonly schema: Schema;
   readonly table: TableOptions;
-  /** Workbooks, Parquet and JSON have numbers themselves: a point is their decimal sign. */
+  /** The source has typed numbers (workbook, Parquet, JSON), so the decimal separator is always a point. */
   readonly typed: boolean;
   readonly probe: Probe;
 };
@@ -41,7 +41,7 @@ function hasNoNumbers({ rows, missing, texts, ...column }: ColumnFacts): boolean
   );
 }
 
-/** The feature with the form by which its cells in this file are read. @throws ERR_DATA for a column of texts */
+/** Returns the feature with the cell format for this file. @throws ERR_DATA if a numeric column has only texts */
 export function inLaterFile(
   feature: FeatureColumn,
   column: ColumnFacts | undefined,
@@ -49,7 +49,7 @@ export function inLaterFile(
 ): FeatureColumn {
   const { kind, part } = feature;
   if (part !== undefined || (kind !== 'number' && kind !== 'date')) return feature;
-  // A single row may have an unreadable cell, just like a row of many.
+  // Require at least 10 rows: in a tiny file, unreadable cells just count as missing, as they do in a large one.
   if (kind === 'number' && column !== undefined && column.rows >= 10 && hasNoNumbers(column)) {
     const { path = file.probe.path, line = file.probe.dataLine, text = '' } = column.odd ?? {};
     throw errorAt(
@@ -67,13 +67,13 @@ type Reading = { readonly column: ColumnFacts; readonly form: CellForm };
 
 type Conventions = { readonly before: Habits; readonly now: Habits };
 
-/** True if a column has cells with two readings: 1.234, which is a plain number, or 1,234. */
+/** True if a column has cells that depend on the decimal separator: 1.234 or 1,234. */
 const hasTwoReadings = ({ grouped, points, commas, eithers, ...column }: ColumnFacts) =>
   grouped.largest !== -Infinity ||
   points + commas > eithers ||
   column.unitPoints + column.unitCommas > column.unitEithers;
 
-/** Doubt about 1.234 and 1,234 where other cells of the column, or other columns of the file, have another decimal sign. */
+/** Warns about 1.234 and 1,234 if other cells or columns of the file use a different decimal separator. */
 function decimalDoubt({ column, form }: Reading, { before, now }: Conventions): string[] {
   const { decimal } = form;
   if (decimal === undefined || !hasTwoReadings(column)) return [];
@@ -94,7 +94,7 @@ function decimalDoubt({ column, form }: Reading, { before, now }: Conventions): 
   ];
 }
 
-/** Doubt about 04/03/2001 where clear dates of the file have another order of day and month. */
+/** Warns about 04/03/2001 if the file's unambiguous dates have the other order of day and month. */
 function orderDoubt({ column, form }: Reading, { now }: Conventions): string[] {
   const { dayFirst } = form;
   const { dayFirsts: day, monthFirsts: month } = column;
@@ -108,7 +108,7 @@ function orderDoubt({ column, form }: Reading, { now }: Conventions): string[] {
   ];
 }
 
-/** Doubts about cells with two readings, where the file shows another convention than the form that decides. */
+/** Warnings about ambiguous cells, where the file's conventions differ from the stored format that is applied. */
 export function formDoubts(
   { features, label }: FilePlacing,
   columns: readonly ColumnFacts[],

@@ -1,11 +1,11 @@
-// Tables of any columns into samples: a pass that profiles every cell, judgements, a plan, and a pass that carries
-// it out.
+// Loads a table with arbitrary column types as samples. A first pass profiles every cell. The column types and an
+// encoding plan are derived from that, and a second pass encodes the rows.
 //
 //   profile    chunks ──▶ facts of columns ──▶ judge ──▶ schema        of a training set
 //                                          └─▶ match with a schema     of later files
 //   encode     chunks ──▶ blocks of rows, NaN where a cell is missing ──▶ means in their place
 //
-// Tables of plain numbers take one pass of a faster kernel: csv.ts presumes their columns.
+// A table of plain numbers takes a single pass with a faster kernel; csv.ts infers its columns from the first lines.
 import { SystemError } from '../../base/errors.ts';
 import { parseFiles, type Parsed, type FilePlan } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
@@ -47,7 +47,7 @@ async function fillCells(
   await session.steps(steps);
 }
 
-/** Weighs the counts of words by their rarity. */
+/** Applies tf-idf weights to the word counts. */
 async function weighWords(session: Session, { blocks }: PlacedRows, { features }: Schema) {
   for (const feature of features) {
     if (feature.kind !== 'words' || feature.rarity === undefined) continue;
@@ -59,7 +59,7 @@ async function weighWords(session: Session, { blocks }: PlacedRows, { features }
   }
 }
 
-/** Sparse rows are smaller where few of the columns are set in a row. */
+/** Sparse storage is smaller if a row sets only a few of the columns. */
 const isSparse = (columns: number, features: number) => columns > 2 * features + 8;
 
 type Layout = { readonly columns: number; readonly sparse: boolean; readonly stride: number };
@@ -67,7 +67,7 @@ type Layout = { readonly columns: number; readonly sparse: boolean; readonly str
 const hasWords = ({ placing }: Studied): boolean =>
   placing.features.some(({ feature }) => feature.kind === 'words');
 
-/** Storage of the rows: as the model has it, or for a training set the smaller one. */
+/** Chooses dense or sparse storage: the model's, or for a training set the smaller one. */
 function layoutOf(training: Studied, like: SamplesOptions['like']): Layout {
   const { schema, placing } = training;
   const columns = widthsOf(schema) + (schema.targets ?? []).length;
@@ -76,7 +76,7 @@ function layoutOf(training: Studied, like: SamplesOptions['like']): Layout {
   return { columns, sparse, stride: sparse ? 0 : Math.ceil(columns / 4) * 4 };
 }
 
-/** Plans that read the cells of a table as `placing` says. */
+/** Builds the parse plans that encode a table according to `placing`. */
 export async function planRows(
   session: Session,
   probes: Probes,
@@ -97,7 +97,7 @@ export async function planRows(
   return plansOf(probes, (form) => ({ kind: 'table', ...form, ...rows, ...own }));
 }
 
-/** The plans by which the rows are read. `labelled`: rows without a label are left out. */
+/** Builds the parse plans for the rows. `labelled`: rows without a label are dropped. */
 async function plansFor(
   session: Session,
   probes: Probes,
@@ -139,7 +139,7 @@ async function parseRows(
     return { ...sketched(found, labels), storage: 'csr', columns, ...dense };
   });
   const counted = await parseFiles(session, plans, 'shared');
-  // One number that is no byte, on any host, makes all later chunks f32.
+  // If any host found a value that does not fit a byte, all later chunks are stored as f32.
   if (!counted.bytesOnly) session.setWide();
   return { session, parsed: await shareOf(session, plans, counted) };
 }
@@ -147,10 +147,10 @@ async function parseRows(
 /** Wider tables have no schema: their columns are numbers, by position. */
 export const SCHEMA_COLUMNS = 100_000;
 
-/** A note of the kernel for plain numbers: some have a zero in front. */
+/** Flag set by the plain-number kernel: some number has a leading zero. */
 const CODES = 1;
 
-/** Finds the classes of the rows. @throws ERR_DATA for plain rows that need a closer look */
+/** Finds the classes of the rows. @throws ERR_DATA if a table read as plain numbers needs the full examination */
 async function labelRows(
   session: Session,
   parsed: Parsed,
@@ -160,12 +160,12 @@ async function labelRows(
   const { like, compared, columns } = options;
   const closer = (what: string) =>
     new SystemError('ERR_DATA', `${parsed.pieces[0]?.path}: ${what}`);
-  // Such numbers are codes.
+  // Numbers with a leading zero are codes, not quantities.
   if (plain && like === undefined && parsed.notes & CODES && columns <= SCHEMA_COLUMNS) {
     throw closer('numbers have a zero in front');
   }
   const found = await classesOf(session, parsed.pieces, options);
-  // Such rows are left out.
+  // Rows without a label must be dropped, which the plain-number kernel cannot do.
   if (plain && like?.schema && compared && found.unknown.some(lacksLabel))
     throw closer('rows have no label');
   if (placing.label !== undefined) return found;
@@ -196,8 +196,8 @@ const lackingIn = ({ placing: { label }, schema: { targets } }: Studied): string
   (label?.kind === 'number' ? 'number to predict' : 'label');
 
 /**
- * Loads a table; `like.schema` gives the columns of a model. `presumed`: the columns, as far as the first lines show
- * them. @throws ERR_DATA also for cells that do not fit `presumed`
+ * Loads a table. `like.schema`: the columns of a trained model. `presumed`: columns inferred from the first lines,
+ * which skips profiling. @throws ERR_DATA also for cells that do not fit `presumed`
  */
 export async function loadTable(
   given: Session,
@@ -228,7 +228,7 @@ export async function loadTable(
     : await withMeans(session, { ...training, cells }, own, weightsIn(first, asked));
   const here = { ...own, blocks: blocks.filter((block, i) => block.rows > 0 && pieces[i]!.here) };
   if (form.storage !== 'u8' && !plain) await fillCells(session, here, schema);
-  // The entries of each row are in the order of the file's columns, which differs between files.
+  // Sort each row's entries: they come in the file's column order, which can differ between files.
   if (sparse && (known?.named === true || hasWords(training))) {
     await session.steps(here.blocks.map((block) => ({ op: 'csr_sort_rows', ...block })));
   }

@@ -1,5 +1,5 @@
-// Texts that mark missing cells in a column of numbers: .. : None <NA> * unknown. Marks in all columns, such as
-// NA, are in assembly/parse/cells.ts.
+// Detects texts that mean "missing" in a numeric column: .. : None <NA> * unknown. Markers that apply to every column,
+// such as NA, are in assembly/parse/cells.ts.
 import { amountIn } from '../cells/amounts.ts';
 import { western } from '../cells/western.ts';
 import { quoted } from '../parse/codes.ts';
@@ -9,9 +9,12 @@ import { nameOf } from './names.ts';
 /** Texts that mark a missing number in most tables. */
 export const MISSING_MARK =
   /^([.:*–—-]{1,4}|none|nil|nat|<na>|<null>|\(null\)|missing|unknown|unbekannt|inconnu|k\. ?a\.?|ka|n\.? ?d\.?|n\.? ?k\.?|not (available|applicable|known|reported|measured)|no data|#[¡¿]?[a-z0/]+[!?]?)$/i;
-/** Marks with digits: a day that MySQL writes for none, and the error of a division. */
+/** Markers that contain digits: MySQL's zero date, and a spreadsheet's division error. */
 const WITH_DIGITS = /^(0000-00-00( 00:00:00)?|#¡?[a-z]+\/0!)$/i;
-/** Other words are marks, too, if they repeat, are few and short, and stand beside fractions or many distinct numbers. */
+/**
+ * Other words also count as markers if they repeat, there are at most `WORDS` of them, each has at most `LETTERS`
+ * characters, and the column has fractions or more than `NUMBERS` distinct values.
+ */
 const WORDS = 3;
 const NUMBERS = 20;
 const LETTERS = 20;
@@ -27,7 +30,7 @@ export function marksNote(column: ColumnFacts, { texts, cells }: Marks): string[
   return [`${nameOf(column)}: ${are} missing, as ${list} says`];
 }
 
-/** The marks of missing values in a column that has numbers or dates besides. */
+/** Finds the missing-value markers in a column that otherwise has numbers or dates. */
 export function marksOf(column: ColumnFacts): Marks {
   const { texts, numbers, eithers, unitEithers, times, dateTexts, unread, many } = column;
   const hasValues = numbers + eithers + unitEithers + times + dateTexts > 0;
@@ -46,7 +49,7 @@ export function marksOf(column: ColumnFacts): Marks {
       (areFew && cells > 1 && text.length <= LETTERS)
     );
   });
-  // Not all texts of a column with many are counted.
+  // With `many`, the list of texts is incomplete. If the hash bits show no other unread text, use the total.
   const isWhole =
     many && marks.length === words.length && bitsIn(column.unreadBits) <= marks.length;
   const cells = isWhole ? unread : marks.reduce((sum, [, cells]) => sum + cells, 0);

@@ -24,7 +24,7 @@ type Known = {
   readonly role: 'needed' | 'aside' | 'label' | 'out';
 };
 
-/** All columns of the training data in their order. Schemas may have equal names, without headings. */
+/** All columns of the training data, in order. Duplicate names, which a schema may have, are made unique. */
 function columnsOf({ features, leftOut, label, targets = [] }: Schema): readonly Known[] {
   const as = (role: Known['role'], { name, heading = name, at }: ColumnPlace) => {
     return { name, heading, at, role };
@@ -47,7 +47,7 @@ const headed = (heading: string, count: number) => {
   return heading === '' ? `${columns} without a name` : `${columns} named ${quoted(heading)}`;
 };
 
-/** Finds columns with the same name by their order; undefined if it is unknown which of them the file has. */
+/** Matches same-named columns by their order; undefined if we cannot tell which of them the file has. */
 function pairEquals(equals: readonly Known[], own: readonly number[]) {
   const inOrder = (columns: readonly Known[]) =>
     new Map(columns.map((column, i) => [column, own[i] ?? -1] as const));
@@ -68,7 +68,7 @@ function lackingError({ path, dataLine }: Probe, { names }: CsvShape, rule: stri
   return errorAt(path, Math.max(dataLine - 1, 1), 1, rule, quoted(someOf(names, 12)));
 }
 
-/** Fields of the known columns, by their position in the training data. */
+/** Maps each column's position in the training data to its field in this file. */
 function findKnown(probe: Probe, shape: CsvShape, known: readonly Known[]) {
   const exact = new Map(shape.names.map((name, field) => [name, field]));
   const like = fieldsBy(shape.names, folded);
@@ -79,7 +79,7 @@ function findKnown(probe: Probe, shape: CsvShape, known: readonly Known[]) {
   const doubts: string[] = [];
   for (const [heading, columns] of groups) {
     const own = byHeading.get(heading) ?? [];
-    // Another program, such as pandas, may have numbered equal names already.
+    // Another program, such as pandas, may already have numbered the duplicate names.
     const areNamed =
       heading !== '' &&
       columns.every(({ name }) => exact.has(name)) &&
@@ -102,7 +102,7 @@ function findKnown(probe: Probe, shape: CsvShape, known: readonly Known[]) {
   return { fields, doubts };
 }
 
-/** Doubt about columns with the same name when their order differs from the training data. */
+/** Warns if there are same-named columns and the column order differs from the training data. */
 function orderDoubt(
   { path }: Probe,
   known: readonly Known[],
@@ -119,7 +119,7 @@ function orderDoubt(
   return `${path}: ${rule}; ${which} are taken in the order in which they stand`;
 }
 
-/** Finds columns of a model of another program by names that it has rewritten. @throws ERR_DATA where two fit */
+/** Matches columns whose names an imported model's library has rewritten. @throws ERR_DATA if ambiguous */
 function addRewritten(
   probe: Probe,
   shape: CsvShape,
@@ -160,8 +160,9 @@ function matchNames(probe: Probe, shape: CsvShape, schema: Schema) {
 }
 
 /**
- * Finds the columns of a model in a file: by name, or by position if the model or the file has no names. `fields`: those of
- * the features, then of the targets; −1: the file lacks a column that only training needs. `label`: −1 without one.
+ * Finds the columns of a model in a file: by name, or by position if the model or the file has no names. `fields` has
+ * the field of each feature, then of each target; −1 for an absent column that only training needs. `label` is −1 if
+ * the file has no label.
  */
 export function matchSchema(probe: Probe, schema: Schema): ReturnType<typeof matchNames> {
   const shape = probe.shape as CsvShape;
@@ -172,7 +173,7 @@ export function matchSchema(probe: Probe, schema: Schema): ReturnType<typeof mat
   const extra = shape.fields - schema.fields;
   if (extra >= 0) {
     const more = `${probe.path}: ${extra} more ${extra === 1 ? 'column than' : 'columns than'} the training data had: ignored`;
-    // A label that was last is last again.
+    // If the label was the last column in training, assume that it is last here too.
     const isLast = label !== null && label.at === schema.fields - 1;
     return {
       fields: allColumns(schema).map(({ at }) => at),

@@ -1,40 +1,37 @@
-// Meanings of column names.
+// Guesses the meaning of a column from its name.
 import { quoted } from '../parse/codes.ts';
 import type { ColumnFacts } from './facts.ts';
 import type { Schema } from './schema.ts';
 
-/** Things that have an id in a database, for names in one word: userid, but not paid, valid or fluid. */
+/** Entities that have database ids, for one-word names: matches userid, but not paid, valid or fluid. */
 const OWNERS =
   /^(account|article|batch|book|branch|building|campaign|card|case|category|channel|city|claim|client|company|contact|contract|country|course|customer|device|doc|document|driver|employee|event|family|film|group|guest|house|household|image|invoice|item|job|listing|loan|location|machine|member|message|movie|object|order|page|parcel|participant|passenger|patient|payment|person|player|policy|post|product|project|property|provider|record|region|request|room|row|sample|school|seller|sensor|session|shop|site|song|station|store|student|subject|supplier|team|test|ticket|track|transaction|trip|tweet|unit|user|vehicle|vendor|video|visit|visitor|zone|kunden|artikel|auftrags|patienten|produkt)id$/;
-/** People who are asked, served or examined several times, and their accounts: a number with this name is theirs. */
+/** Words for people, or their accounts, that may have several rows. A number in such a column is their id. */
 const PEOPLE =
   /^(subject|patient|participant|respondent|person|individual|customer|user|employee|student|pupil|member|account|kunde|cliente?|mitarbeiter|konto)$/;
-/** Things that have a number as their name, as in order number: rooms and visits are counted. */
+/** Entities whose "number" is an id, as in "order number". A number of rooms or visits is a count instead. */
 const NUMBERED =
   /^(account|article|bill|card|case|claim|contract|customer|employee|household|invoice|loan|member|order|parcel|passenger|patient|payment|person|policy|product|receipt|respondent|student|subject|supplier|ticket|transaction|user|vehicle|vendor|cliente?|pedido|factura|commande|facture)$/;
 const ID = /^(id|uuid|guid)$/;
 const NUMBER = /^(number|no|nr|num|nbr|nummer|numero|número|numéro|ref|reference|key)$/;
-/**
- * Words for a number that may stand in front: numéro de client, code client. English names such as num_cards count
- * things.
- */
+/** Words for "number" that may come first: numéro de client, code client. English names like num_cards are counts. */
 const NUMBER_OF = /^(numero|número|numéro|code)$/;
-/** A thing and its number in one word. */
+/** German one-word ids: Kundennummer, Artikelnr. */
 const GERMAN_NUMBER =
   /(artikel|auftrags?|bestell|beleg|fall|kunden|konto|matrikel|mitglieds?|patienten|personal|produkt|rechnungs?|vertrags?|^(art|best|kdn?|mitgl|pers|rg))(nr|nummer)$/;
 const GERMAN_PERSON =
   /(konto|kunden|matrikel|mitglieds?|patienten|personal|^(kdn?|mitgl|pers))(id|nr|nummer)$/;
 export const INDEX_NAME =
   /^(unnamed: ?\d+|index|row|rownames|row[_ ]?(id|num|number|names?)|#|nr\.?|no\.?|s(eria)?l?\.?[ _]?(no|num|number|nr)\.?|serial|lfd\.?[ _]?nr\.?)$/i;
-/** Times and measurements may ascend like row numbers. A single letter may be either. */
+/** Names of times and measurements, which may ascend like a row index. Includes any one-letter name. */
 const MEASURES =
   /^(.|time|tick|step|days?|dates?|weeks?|months?|quarter|years?|yr|hours?|min(ute)?s?|sec(ond)?s?|ms|period|season|epoch|iter(ation)?s?|round|cycles?|frame|generation|age|tag|woche|monat|jahr|stunde|zeit|jour|semaine|mois|an(née)?|dia|día|mes|año|distance|position|pos|depth|height|length|width|size|weight|temp(erature)?|dose|concentration|conc|price|cost|amount|value|level|rank|score|speed|angle|freq(uency)?|voltage|pressure|area|volume|count|total|mileage|km|miles?)$/;
-/** Names of amounts: their whole numbers are no classes. */
+/** Names of quantities, whose integers are not classes. */
 const AMOUNTS =
   /^(age|days|weeks|months|years?|yrs?|hours?|hrs?|minutes|seconds|educ(ation)?|schooling|tenure|experience|distance|depth|height|length|width|weight|temp(erature)?|dose|price|cost|amount|income|salary|wages?|score|points|speed|frequency|count|total|number|num|kids|children|dependents|mileage|km|miles|quantity|qty|sales|revenue|visits|clicks|views|alter|preis|anzahl|jahre)$/;
 export const DATE_NAME = /date|datum|day|tag\b|time|zeit|fecha|data\b/i;
 
-/** Words for a moment: a column with such a name may have it as a plain number, 2021 or 2021.25. */
+/** Column names that suggest a date or time. Such a column may hold plain numbers, as 2021 or 2021.25. */
 const MOMENTS =
   /^(date|datetime|timestamp|time|year|month|day|datum|zeit|jahr|monat|tag|fecha|año|mes|dia|día|année|mois|jour)$/;
 /** Last words of names such as created_at: these columns may have seconds since 1970. */
@@ -48,15 +45,15 @@ const YEAR = /^(year|jahr|año|année)$/;
 const REMARKS =
   /^(comments?|notes?|remarks?|bemerkung(en)?|kommentare?|anmerkung(en)?|commentaires?|remarques?|comentarios?|observaciones)$/i;
 
-/** Usual names of what a table is made to predict. */
+/** Common names of a target column. */
 const ANSWER =
   /^(y|labels?|targets?|class|outcome|response|churn(ed)?|survived|attrition|exited|converted|diagnosis|(is_?)?fraud)$/i;
-/** Words in names of what a table is made to predict, surest first. */
+/** Words that occur in names of target columns, strongest evidence first. */
 const ANSWERS: readonly RegExp[] = [
   /^(y|label|target|class|klasse|clase|classe|outcome|response|churn(ed)?|surviv(ed|al)|fraud|attrition|exited|defaulted|converted|diagnosis|event|death|died|ziel|cible|objetivo|gekündigt|résilié)$/,
   /^(price|cost|wages?|salary|income|revenue|sales|amount|score|rating|grade|quality|result|status|species|value|preis|kosten|umsatz|prix|coût|precio|ventas)$/,
 ];
-/** Rank of names that say nothing about an answer. */
+/** The rank of a name that does not suggest a target. */
 const NO_ANSWER = 1 + 2 * ANSWERS.length;
 
 export function nameOf({ name, at }: Pick<ColumnFacts, 'name' | 'at'>): string {
@@ -72,12 +69,12 @@ export function isPlainName(name: string): boolean {
   return name !== '' && !namesRows(name) && !DATE_NAME.test(name) && !isEvent(name);
 }
 
-/** True if a column with this name numbers or names the rows. */
+/** True for the name of a row index or identifier. */
 export function namesRows(name: string): boolean {
   return INDEX_NAME.test(name) || isIdName(name);
 }
 
-/** The column that names the rows: one that the model left out for that, or one with a usual name. */
+/** Finds the id column: one that the model dropped as an identifier, else one with a typical name. */
 export function identifierIn<Column extends { readonly name: string }>(
   columns: readonly Column[],
   { leftOut }: Pick<Schema, 'leftOut'>,
@@ -87,7 +84,7 @@ export function identifierIn<Column extends { readonly name: string }>(
   return columns.find(({ name }) => left.has(name)) ?? columns.find(({ name }) => namesRows(name));
 }
 
-/** The words of a name in small letters: PassengerId has two. */
+/** Splits a name into lower-case words: PassengerId has two. */
 const wordsOf = (name: string) =>
   name
     .replace(/([a-z\d])([A-Z])/g, '$1 $2')
@@ -118,7 +115,7 @@ export function isIdName(name: string): boolean {
   return isId(words[0]) || isId(words.at(-1));
 }
 
-/** True for names of people's numbers: subject, patient_id, CustomerNo, Kundennummer. */
+/** True for names of person ids: subject, patient_id, CustomerNo, Kundennummer. */
 export function isPersonName(name: string): boolean {
   const all = wordsOf(name);
   const last = all.findLast((word) => !ID.test(word) && !NUMBER.test(word)) ?? '';
@@ -135,22 +132,22 @@ export const isMeasureName = hasWord(MEASURES);
 
 export const isAnswerName = (name: string): boolean => ANSWER.test(name);
 
-/** Rank of a column as the one to predict, by its name; the lowest is taken: Price, Max.Price, rooms, year. */
+/** Ranks a column name as a target, lower being more likely. In ascending order: Price, Max.Price, rooms, year. */
 export function answerRank(name: string): number {
   if (isAnswerName(name)) return 0;
   const words = wordsOf(name);
   const rank = ANSWERS.findIndex((usual) => words.some((word) => usual.test(word)));
   if (rank >= 0) return 1 + 2 * rank + (words.length > 1 ? 1 : 0);
-  // Columns such as pixel575 are many of a kind.
+  // A numbered column, such as pixel575, is probably one of many features.
   return isTimeName(name) ? Infinity : NO_ANSWER + (/\d$/.test(name) ? 1 : 0);
 }
 
 export const hasAnswerWord = (name: string): boolean => answerRank(name) < NO_ANSWER;
 
-/** True for names of moments, such as sold_year. */
+/** True for names of dates and times, such as sold_year. */
 export const isTimeName = hasWord(MOMENTS);
 
-/** True for names of times that programs write, such as timestamp and created_at. */
+/** True for names of machine-written timestamps, such as timestamp and created_at. */
 export function isEventTimeName(name: string): boolean {
   return isTimeName(name) || isEvent(name);
 }

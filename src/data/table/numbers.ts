@@ -1,4 +1,4 @@
-// Columns of numbers, however the cells are written: decimal commas, units, clocks' colons, marks of missing values.
+// Detects numeric columns in any notation: decimal commas, units, clock times, markers for missing values.
 import { amountIn, negativeIn, withoutSide } from '../cells/amounts.ts';
 import { numberOf } from '../cells/numbers.ts';
 import { readerOf } from '../cells/read.ts';
@@ -13,10 +13,13 @@ import type { TableOptions } from '../load/sample-options.ts';
 import type { CsvShape } from '../probe/shapes.ts';
 import { sumOf } from '../lists.ts';
 
-/** Largest share of cells in a column of numbers that are not numbers: typing errors, marks of missing values. */
+/** Maximum share of non-numeric cells in a numeric column: typos, markers for missing values. */
 const ODD_SHARE = 0.05;
 
-/** Least share of cells without < and > in a column of measurements, and most distinct values of a column of groups. */
+/**
+ * A column with < or > holds groups if less than `LEAST_MEASURED` of its cells lack these signs, or if it has at most
+ * `GROUPS` distinct values.
+ */
 const LEAST_MEASURED = 0.1;
 const GROUPS = 6;
 
@@ -43,7 +46,7 @@ function clearDecimal(column: ColumnFacts): ',' | '.' | undefined {
   return comma ? ',' : '.';
 }
 
-/** Doubts about 1.234 in tables where only the semicolons between cells suggest decimal commas. */
+/** Warns about 1.234 if the only evidence for decimal commas is the semicolon delimiter. */
 export function thousandsDoubts(
   columns: readonly ColumnFacts[],
   judged: ReadonlyMap<number, Judgement>,
@@ -72,7 +75,7 @@ export function leftOutDoubt(column: ColumnFacts, judgement: Judgement | undefin
   return [`${nameOf(column)}: ${rule}: ${remedy}`];
 }
 
-/** Conventions for numbers and dates, from the columns that have a single reading. `before`: a model's conventions. */
+/** Infers the number and date conventions by a vote of the unambiguous columns. `before`: the model's, for a tie. */
 export function habitsOf(
   columns: readonly ColumnFacts[],
   asked: TableOptions,
@@ -92,7 +95,7 @@ export function habitsOf(
   };
 }
 
-/** Currencies before a number, besides codes such as CHF. Other letters are part of a name, as in A4. */
+/** Currency prefixes other than ISO codes such as CHF. Any other letters are part of a name, as in A4. */
 const CURRENCY = /^(fr|kr|r|rm|rp|rs|sfr|us|zł|руб)$/i;
 /** A$ 5, HK$5 and R$ 5 are prices; A5 is a code. */
 const DOLLARS = /^\p{L}{1,2} ?\$/u;
@@ -103,26 +106,26 @@ function isCurrency({ texts }: ColumnFacts, unit: string): boolean {
   return unit.length <= 2 && [...texts.keys()].some((text) => DOLLARS.test(text));
 }
 
-/** True for codes such as R1 and R2, which are no prices: these have more digits, or a decimal sign. */
+/** True for codes such as R1 and R2. Prices would have more digits, or a decimal separator. */
 function areShortCodes({ texts, many }: ColumnFacts): boolean {
   const found = [...texts.keys()].filter((text) => /\d/.test(text));
   return !many && found.length > 0 && found.every((text) => /^\p{L}{1,2}\d{1,2}$/u.test(text));
 }
 
-/** Unit of a column's numbers; undefined if they have several, or those without it may mean something else. */
+/** The unit of a column's numbers; undefined if there are several, or if bare numbers may mean something else. */
 function unitOf(column: ColumnFacts, all: number): string | undefined {
   const { unit, unitFirst, unitEithers, otherUnits } = column;
   if (unit === '') return undefined;
   const isPrice = isCurrency(column, unit) && !areShortCodes(column);
   if (unitFirst && !isPrice) return undefined;
-  // Beside 12a, 12 is a house and no measure; beside "3 or more", 2 is a group. Beside 12 m², 12 is an area, too.
+  // Next to 12a, 12 is a house number. Next to "3 or more", 2 is a group. But next to 12 m², 12 is an area too.
   const isClear = /^\S{2,}$/.test(unit) && otherUnits === 0;
   return isClear || 2 * unitEithers >= all ? unit : undefined;
 }
 
 /**
- * The decimal sign of a column with three digits behind every sign, and whole numbers of three digits: beside 950,
- * 1,040 is above a thousand. Decimals would stand behind all numbers, or some would have fewer than three.
+ * Infers the decimal separator if every separator is followed by three digits, and three-digit integers occur too. Next
+ * to 950, the comma in 1,040 groups thousands: real decimals would be on every number, or vary in length.
  */
 function besideHundreds(column: ColumnFacts): ',' | '.' | undefined {
   const texts = [...column.texts.keys()];
@@ -135,7 +138,7 @@ function besideHundreds(column: ColumnFacts): ',' | '.' | undefined {
   return sign === ',' ? '.' : ',';
 }
 
-/** The decimal sign of a column: by its own cells, or by other columns if both are possible. */
+/** The decimal separator of a column: from its own cells or, if they allow both, from the other columns. */
 function decimalIn(column: ColumnFacts, all: number, habits: Habits): ',' | '.' {
   const { numbers, fractions, unitPoints, unitCommas } = column;
   const points = asPoint(column) + unitPoints;
@@ -148,15 +151,15 @@ function decimalIn(column: ColumnFacts, all: number, habits: Habits): ',' | '.' 
 
 type Reading = { readonly form: CellForm; readonly cells: number };
 
-/** Least share of cells without a flag in a column of numbers with flags. */
+/** Minimum share of unflagged cells in a column of numbers with flags. */
 const BARE = 0.1;
-/** Numbers whose letters may be a unit: 1.75 m. Other multiples, capitals or a currency show that m means millions. */
+/** Suffixes that may be a unit or a multiplier: 1.75 m. Other multipliers, capitals or a currency mean millions. */
 const UNCLEAR = /^[^$]*\d *(m|mm|[Mm][Ii]|b|bi|bin|cr|jt|md|mil|rb|l)\.?$/;
 
-/** The reading of numbers with multiples or flags; undefined where there are none, or all have the same unit. */
+/** How to read numbers with multipliers or flags; undefined if there are none, or all have the same unit. */
 function amountsOf(column: ColumnFacts, all: number, habits: Habits): Reading | undefined {
   const { texts, many, numbers, eithers, fractions } = column;
-  // A zero in front makes codes of a column: '02134.
+  // A quoted number with a leading zero marks a column of codes: '02134.
   if (many || [...texts.keys()].some((text) => /^['"=]0\d/.test(text))) return undefined;
   const negative = negativeIn([...texts.keys()].map(western));
   const bare = (text: string) =>
@@ -194,7 +197,7 @@ function readingOf(column: ColumnFacts, all: number, habits: Habits): Reading {
   const unit = unitOf(column, all);
   const cells = numbers + eithers + (unit === undefined ? 0 : unitEithers);
   const amounts = amountsOf(column, all, habits);
-  // PT45M is a time.
+  // Prefer amounts on a tie, so that a duration such as PT45M is read as a time.
   if (amounts !== undefined && amounts.cells >= Math.max(cells, numbers + times)) return amounts;
   if (numbers + times > cells) {
     const form = timeBits === BOTH_TIMES ? ('minutes' as const) : ('hours' as const);
@@ -204,7 +207,7 @@ function readingOf(column: ColumnFacts, all: number, habits: Habits): Reading {
   return { form: { decimal, ...(unit !== undefined && { unit }) }, cells };
 }
 
-/** True if the other decimal sign would make whole numbers of a column's fractions, and fractions of whole numbers. */
+/** True if the column parses with either decimal separator, but with different values. */
 function isAmbiguous(column: ColumnFacts, all: number): boolean {
   const { texts, numbers, unitPoints, unitCommas } = column;
   const [points, commas] = [column.points + unitPoints, column.commas + unitCommas];
@@ -225,7 +228,7 @@ function decimalDoubt(column: ColumnFacts, { decimal }: CellForm): string {
   return `${nameOf(column)}: ${quoted(sample)} is read so that a ${sign === ',' ? 'comma' : 'point'} ${how}; ${remedy}`;
 }
 
-/** True if < and > make groups, as in <=50K and >50K: limits of a measurement stand beside many numbers. */
+/** True if < and > denote groups, as in <=50K and >50K. Detection limits would come with many ordinary numbers. */
 function hasGroups(column: ColumnFacts, cells: number): boolean {
   const { limits, unitEithers, commas, texts, many } = column;
   if (limits === 0) return false;
@@ -234,13 +237,13 @@ function hasGroups(column: ColumnFacts, cells: number): boolean {
 }
 
 /**
- * A column of numbers may have up to `WORDS` words beside more than `DISTINCT` distinct numbers. Other columns with
- * words have codes.
+ * A numeric column may contain up to `WORDS` distinct words, if it has more than `DISTINCT` distinct numbers. Otherwise
+ * a mix of numbers and words is treated as codes.
  */
 const DISTINCT = 20;
 const WORDS = 20;
 
-/** True if most cells are numbers that differ, and the others a few words: SUPP, Contact agent. Codes have digits. */
+/** True if most cells are varied numbers, and the rest are a few words without digits: SUPP, Contact agent. */
 function areMostly(column: ColumnFacts, cells: number, all: number): boolean {
   if (2 * cells <= all) return false;
   const { texts, many, unread, otherUnits } = column;
@@ -255,7 +258,7 @@ function areMostly(column: ColumnFacts, cells: number, all: number): boolean {
 }
 
 /**
- * A column of numbers; undefined for any other column. `asked`: the user has declared it as one.
+ * Detects a numeric column; undefined for any other column. `asked`: the user has declared it numeric.
  * @throws ERR_DATA for a declared column without numbers
  */
 export function judgeNumber(

@@ -1,5 +1,5 @@
-// Lines of a table that are no rows: totals, whose number to predict is the sum of all others, and repeated lines of
-// names in joined files. Their labels are read as missing, so that these lines are left out.
+// Finds lines of a table that are not data: totals, whose target is the sum of all other targets, and repeated headers
+// in concatenated files. Their labels are read as missing, so the lines are dropped.
 import type { Samples } from '../dataset.ts';
 import { breather } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
@@ -10,16 +10,16 @@ import { nameOf } from './names.ts';
 import type { FilePlacing, LabelPlan } from './plan.ts';
 import { sumOf } from '../lists.ts';
 
-/** With fewer different numbers one of them may be the sum of the others by chance. */
+/** With this few distinct numbers, one may be the sum of the others by chance. */
 const DISTINCT = 10;
-/** Largest share by which a total may miss the sum: cells are rounded. */
+/** Relative tolerance for a total, because cells are rounded. */
 const ROUNDING = 1e-6;
 const DECIMALS = 4;
 
-/** True if a number is the sum of all others; `sum`: the sum of all numbers with it. */
+/** True if `one` is the sum of all other numbers. `sum` includes `one`. */
 const isTotal = (one: number, sum: number) => one > 0 && Math.abs(sum - 2 * one) <= ROUNDING * one;
 
-/** The number that is the sum of all others in a column without negative ones. */
+/** The value that is the sum of all others in a non-negative column, if there is one. */
 function totalIn(column: ColumnFacts, decimal: ',' | '.'): number | undefined {
   const { sum, least, largest } = numberRange(column, decimal);
   if (least < 0 || !isTotal(largest, sum)) return undefined;
@@ -29,8 +29,8 @@ function totalIn(column: ColumnFacts, decimal: ',' | '.'): number | undefined {
 }
 
 /**
- * True if the last label of plain rows may be a total, the sum of all others, or if it equals the mean of all, as in
- * a column with a single value: the full examination judges both.
+ * True if the last label of a plain table is the sum of all others (a total), or equals the mean (as in a constant
+ * column). Both cases need the full examination.
  */
 export async function hasOddLast(session: Session, { blocks, rows }: Samples): Promise<boolean> {
   let [sum, last] = [0, NaN];
@@ -49,7 +49,7 @@ export async function hasOddLast(session: Session, { blocks, rows }: Samples): P
   return isTotal(end, all) || all === end * rows;
 }
 
-/** Texts for a number that a file may have: with zeros behind it, and with separated thousands. */
+/** The ways a file may write a number: with trailing zeros, and with thousands separators. */
 function spellingsOf(total: number, decimal: ',' | '.'): string[] {
   const decimals = Array.from({ length: DECIMALS + 1 }, (_, digits) => total.toFixed(digits));
   const plain = [...new Set([String(total), ...decimals])].filter((text) => Number(text) === total);
@@ -75,8 +75,8 @@ const hasName = ({ heading, odd, texts }: ColumnFacts) =>
   heading !== '' && (odd?.text === heading || texts.has(heading));
 
 /**
- * Leaves out repeated lines of names, which joined files have between their rows. `shows`: a column with such a name
- * among its cells.
+ * Removes from the column facts the repeated headers of concatenated files. Returns `shows`: a numeric column whose
+ * cells include its own heading, by which those lines can be recognised.
  */
 function withoutNames(columns: readonly ColumnFacts[]) {
   const shows = columns.find((column) => column.numbers > 0 && hasName(column));
@@ -98,7 +98,7 @@ function withoutNames(columns: readonly ColumnFacts[]) {
   return { columns: kept, shows };
 }
 
-/** Finds lines that are no rows, such as subtotals and repeated names, and leaves them out of the columns. */
+/** Finds subtotals and repeated headers, and removes them from the column facts. */
 export function withoutTotals(all: readonly ColumnFacts[]) {
   const noRows = new Map<number, readonly string[]>();
   const doubts: string[] = [];
@@ -115,7 +115,7 @@ export function withoutTotals(all: readonly ColumnFacts[]) {
       : [...texts.keys()].filter((text) => {
           const [, before, behind] = SUBTOTAL.exec(text) ?? [];
           const summed = texts.get(before ?? behind ?? '') ?? 0;
-          // Cold and cold total are categories, if each has many rows.
+          // "cold total" is a subtotal only if it has fewer rows than "cold"; otherwise both are categories.
           return summed > (texts.get(text) ?? 0);
         });
     if (sums.length === 0) return column;
@@ -127,7 +127,7 @@ export function withoutTotals(all: readonly ColumnFacts[]) {
     doubts.push(`${nameOf(column)}: ${which} left out, such as "${sums[0]}"`);
     return { ...column, texts: new Map([...texts].filter(([text]) => !sums.includes(text))) };
   });
-  // If a column lacks as many cells as there are rows of sums, its gaps are in these rows.
+  // If a column has as many missing cells as there are subtotal rows, assume that they are in those rows.
   const isFull = ({ missing }: ColumnFacts) => rows > 0 && missing === rows;
   const found = kept.map((column) => (isFull(column) ? { ...column, missing: 0 } : column));
   return { columns: found, noRows, doubts };
@@ -135,7 +135,7 @@ export function withoutTotals(all: readonly ColumnFacts[]) {
 
 export type Profiled = ReturnType<typeof withoutTotals>;
 
-/** The reading of a file that leaves out all lines that are no rows, and doubts that say so. */
+/** Extends `placing` to drop totals and repeated headers, and returns warnings about them. */
 export function withoutOddRows({ columns, noRows, doubts: odd }: Profiled, placing: FilePlacing) {
   const noLabels = new Map<number, readonly string[]>();
   const doubts = [...odd];
@@ -149,7 +149,7 @@ export function withoutOddRows({ columns, noRows, doubts: odd }: Profiled, placi
   }
   const { label } = placing;
   const nameAt = (at: number) => columns[at]?.heading ?? '';
-  // A repeated line of names has no class.
+  // In a repeated header, the label cell is the column name, not a class.
   const isNamed = [...noRows].some(([at, own]) => own.includes(nameAt(at)));
   if (isNamed && label?.kind === 'class') noLabels.set(label.at, [nameAt(label.at)]);
   return { placing: { ...placing, noLabels, noRows }, doubts };

@@ -1,4 +1,4 @@
-// Features that are a part of what the cells of a column say:
+// Features that are derived from part of a cell:
 //
 //     sold                2023-01-02 14:30     sold, and its weekday, month and hour: weekday of sold
 //     admitted, left      two dates            the days between them, too
@@ -43,13 +43,13 @@ export const months = [
 ];
 const hours = Array.from({ length: 24 }, (_, hour) => String(hour));
 
-/** Days that dates must span, and rows that there must be, for a part to tell more than chance. */
+/** Date parts become features only if the dates span at least `days` days, and there are at least `rows` rows. */
 const parts = [
   { of: 'weekday', values: weekdays, days: 13, rows: 35 },
   { of: 'month', values: months, days: 150, rows: 60 },
   { of: 'hour', values: hours, days: 0, rows: 120 },
 ] as const;
-/** With this many earlier columns of dates, days are only counted from the last of them: all pairs would be too many. */
+/** With this many earlier date columns, only the difference to the last one is added; all pairs would be too many. */
 const DATES = 4;
 
 const anyForm = { dayFirst: true, decimal: '.' } as const;
@@ -81,7 +81,7 @@ type Dates = {
   readonly others: readonly FeatureColumn[];
 };
 
-/** Features beside a date: its parts, and the days since dates before it. */
+/** The features derived from a date: its parts, and the days since earlier date columns. */
 export function besideDate(
   date: NumberColumn,
   column: ColumnFacts,
@@ -111,12 +111,12 @@ export function besideDate(
   return found;
 }
 
-/** Names of numbers that only look like amounts. */
+/** Names of columns whose digits are codes, not quantities. */
 const NUMBERED = /phone|tel|mobil|fax|isbn|zip|plz|post|code/i;
-/** Up to this number of distinct texts, the texts are categories, such as 18-25. */
+/** With at most this many distinct texts, values such as 18-25 are categories. */
 const DISTINCT = 20;
 const NUMBERS = 4;
-/** Codes in parts, with leading zeros or a long end: 2021-00123, 123-45-6789. */
+/** Hyphenated codes, with leading zeros or a long last part: 2021-00123, 123-45-6789. */
 const CODE = /^0\d+-|\d-0\d+-|\d-0\d\d|\d-\d+-\d{4}/;
 
 export function judgeNumbers(column: ColumnFacts, decimal: ',' | '.'): Judged | undefined {
@@ -132,19 +132,19 @@ export function judgeNumbers(column: ColumnFacts, decimal: ',' | '.'): Judged | 
   return { judgement: { kind: 'numbers', count, form: { decimal } }, doubts: [] };
 }
 
-/** Signs between choices of any kind; a comma may stand within texts, too. */
+/** Separators that always mean several choices. A comma may also be part of a text. */
 const SURE = [';', '|'];
 const COMMAS = [', ', ','];
-/** Signs that stand between numbers and within texts, too: each choice must have a letter. */
+/** Separators that also occur in numbers and texts. With these, each choice must contain a letter. */
 const UNSURE = [' & ', ' + ', '+', ' / ', '/', ' and ', ' und '];
 const CHOICES = 50;
 /** Share of the cells that must have several choices. */
 const SEVERAL = 0.05;
 
-/** A choice is a few words, or a number: texts may have the same signs between their words. */
+/** A choice is a few words or a number. Longer pieces mean prose that happens to contain the separator. */
 const CHOICE = /^\.?[\p{L}\p{N}][^<>]{0,40}$/u;
 
-/** Judges a column of answers with several choices each, which repeat in other combinations. */
+/** Detects a multiple-choice column: each cell lists several choices, which recur in other combinations. */
 export function judgeChoices({ texts, many, numbers, rows }: ColumnFacts): Judged | undefined {
   if (many || numbers > 0 || texts.size < 3) return undefined;
   for (const separator of [...SURE, ...COMMAS, ...UNSURE]) {
@@ -194,13 +194,13 @@ export function featuresOfParts(
 
 const isRead = ({ amounts, written }: CellForm = {}) => amounts === true || written === true;
 
-/** True if the kernels of tables do not read the cells of a column themselves. */
+/** True if a feature's cells are parsed in TypeScript, because the table kernels cannot read them. */
 const needsTexts = (feature: FeatureColumn): boolean =>
   ('form' in feature && isRead(feature.form)) ||
   feature.part?.of === 'number' ||
   feature.part?.of === 'choice';
 
-/** By field, the texts of a file's columns that the kernels do not read themselves. */
+/** The distinct texts of each field that must be parsed in TypeScript. */
 export function textsFor(
   { features, label }: Pick<FilePlacing, 'features' | 'label'>,
   columns: readonly ColumnFacts[],
@@ -210,14 +210,14 @@ export function textsFor(
   return new Map(fields.map((field) => [field, [...(columns[field]?.texts.keys() ?? [])]]));
 }
 
-/** Most distinct texts that a chunk lists if the features of a column are made of its texts. */
+/** Maximum distinct texts listed per chunk, if a column's features are computed from its texts. */
 export const TEXTS = 32_768;
 
 /** Most distinct texts that are listed when a file is read by a schema. */
 export const textsMax = ({ features, label }: Pick<Schema, 'features' | 'label'>): number =>
   features.some(needsTexts) || isRead(label?.form) ? TEXTS : 64;
 
-/** True for a column that may have cells that only TypeScript reads. The list of all texts then decides. */
+/** True if a column may need parsing in TypeScript. That is then decided from the full list of its texts. */
 export const mayHaveParts = ({ texts, many, dateTexts, rows, missing }: ColumnFacts): boolean =>
   many &&
   2 * dateTexts < rows - missing &&

@@ -1,4 +1,4 @@
-// From judged columns to a schema, and from a schema and a file to the plan that the kernel follows.
+// Builds a schema from the column types, and from a schema and a file the encoding plan that the kernel follows.
 import { errorAt } from '../parse/codes.ts';
 import { amountOf } from '../cells/amounts.ts';
 import { readerOf, type Read } from '../cells/read.ts';
@@ -42,7 +42,7 @@ const operation = {
 } as const;
 export const PLAN_CELLS = 8;
 
-/** Addresses of the tables that turn the entries of a table of words into words of a column (src/data/corpus). */
+/** Maps the entries of a word table to the words of a column (src/data/corpus). `table` and `map` are addresses. */
 export type Numbering = { readonly table: number; readonly map: number; readonly shift: number };
 
 export type LabelPlan = {
@@ -50,11 +50,11 @@ export type LabelPlan = {
   readonly kind: 'class' | 'number';
   /** Form of the numbers, if numbers are predicted. */
   readonly form: CellForm;
-  /** NA and the like are classes, too. */
+  /** Texts such as NA are classes too, not missing values. */
   readonly everyText: boolean;
 };
 
-/** Places of a schema's features in a file, and the reading of their cells there. */
+/** Where a schema's features are in a file, and how their cells are read. */
 export type FilePlacing = {
   readonly features: readonly {
     readonly feature: FeatureColumn;
@@ -64,21 +64,21 @@ export type FilePlacing = {
   }[];
   readonly label?: LabelPlan | undefined;
   readonly habits: Habits;
-  /** Tables of words of columns of texts, by field. */
+  /** The word table of each text column, by field. */
   readonly lexicons?: ReadonlyMap<number, Numbering>;
   /** A column that names the rows, and one that names their groups; −1: none. */
   readonly id?: number;
   readonly group?: number;
   /** Codes that stand for missing values in any column. */
   readonly codes: readonly string[];
-  /** By field, texts that show that a line is no row (odd-rows.ts): in columns to predict, and in any column. */
+  /** By field, texts that mark a line to drop (odd-rows.ts): `noLabels` in target columns, `noRows` in any column. */
   readonly noLabels?: ReadonlyMap<number, readonly string[]>;
   readonly noRows?: ReadonlyMap<number, readonly string[]>;
-  /** By field: the texts of the file in columns that kernels do not read themselves. */
+  /** By field, the distinct texts of columns that are parsed in TypeScript. */
   readonly texts: ReadonlyMap<number, readonly string[]>;
 };
 
-/** Most categories of a column that becomes their numbers: these fit a byte, with a mark for missing cells. */
+/** Maximum categories of a coded column, so that the codes and a marker for missing cells fit a byte. */
 const CODES = 254;
 
 /** The most frequent categories, in the order of their texts. */
@@ -103,13 +103,13 @@ type Reading = {
   readonly missing: TableOptions['missing'];
   /** Categories become numbers, and missing cells stay NaN: see CodeColumn. */
   readonly coded?: SamplesOptions['coded'] | undefined;
-  /** Has the fields of columns of numbers whose missing cells stay NaN. */
+  /** The numeric fields whose missing cells stay NaN. */
   readonly gaps: { has(field: number): boolean };
   /** The selected words of columns of texts, and their rarity. */
   readonly words: ReadonlyMap<number, Pick<WordsColumn, 'words' | 'rarity' | 'cut'>>;
 };
 
-/** The feature of a column of any kind but texts. Missing cells get their own column if they tell more than the mean. */
+/** Builds the feature of a non-text column. Adds a missing-value indicator if asked for, or if only the gaps vary. */
 function featureOf(
   column: ColumnFacts,
   judgement: Whole,
@@ -135,7 +135,7 @@ function featureOf(
   return { kind, ...place, mean: 0, ...form, ...(hasMissing && isMarked && { missing: to + 1 }) };
 }
 
-/** The features of a column, behind the `others`. */
+/** Builds the features of a column, placed after the `others`. */
 function featuresOf(
   column: ColumnFacts,
   judgement: Exclude<Judgement, { readonly kind: 'out' }>,
@@ -191,17 +191,17 @@ export function buildSchema(
 
 /** Bits of a plan: see assembly/parse/table.ts. */
 const flags = { recorded: 1, times: 2, minutes: 4, codes: 8, needed: 16, dated: 32, apart: 64 };
-/** Bits of the forms of dates that a table may have: all but the month first, and all but the day first. */
+/** Masks of allowed date formats: all except month-first, and all except day-first. */
 const DATES_DAY_FIRST = 895 - 8;
 const DATES_MONTH_FIRST = 895 - 4;
-/** Bits of all forms but these two, and of a year of two digits first. */
+/** Neither day-first nor month-first, but with a leading two-digit year. */
 const DATES_YEAR_FIRST = 895 - 12 + 1024;
-/** Places of known texts in columns of numbers: the unit, and a text with its number. */
+/** Special `to` values for known texts in numeric columns: the text is the unit, or stands for a number. */
 const UNIT = -3;
 const VALUE = -4;
 const datePart = { weekday: 1, month: 2, hour: 3 } as const;
 
-/** Cells of a plan for the form of a column of numbers or dates: the choice between two readings, and flags. */
+/** Two plan cells for a number or date column: the decimal separator or date mask, and the flags. */
 function formCells(
   kind: string,
   { decimal, times, dayFirst, yearFirst, date }: CellForm,
@@ -216,8 +216,8 @@ function formCells(
 }
 
 /**
- * The records of a plan: one for each field, and behind them one for each further feature of a field. `rows`: by field,
- * those that find lines which are no rows.
+ * Numbers the records of a plan: one per field, then one per additional feature of a field. `rows`: by field, the
+ * records that detect lines to drop.
  */
 export function recordsOf(
   fields: number,
@@ -231,7 +231,7 @@ export function recordsOf(
   return { features: own, rows, count };
 }
 
-/** The cells of a plan for a feature that is a part of what its column says. */
+/** The plan cells for a feature that is derived from part of a cell. */
 function partCells(
   { feature: { kind, to, part }, field }: FilePlacing['features'][number],
   { features }: FilePlacing,
@@ -252,7 +252,7 @@ export function planCells(fields: number, placing: FilePlacing): Int32Array {
     codes.length > 0 || noLabels?.has(field) === true ? flags.codes : 0;
   const cells = new Int32Array(records.count * PLAN_CELLS);
   const lasts = upTo(fields);
-  /** Sets a record for the cells of `field`. Each record of a field names the next one. */
+  /** Writes a record for `field`. The records of one field form a linked list. */
   const set = (field: number, values: readonly number[], record = field) => {
     cells.set(values, record * PLAN_CELLS);
     if (record === field) return;
@@ -268,7 +268,7 @@ export function planCells(fields: number, placing: FilePlacing): Int32Array {
     const coded = codedAt(field) | (needed === true ? flags.needed : 0);
     if (feature.part !== undefined) {
       const own = partCells(placed, placing);
-      // The days between two dates are known behind the last of them.
+      // A date difference can be computed only after the later of its two fields is parsed.
       const at = feature.part.of === 'days' ? Math.max(field, own[2]!) : field;
       set(at, own, records.features[i]);
     } else if (feature.kind === 'category') set(field, [operation.text, -1, 0, missing, coded]);
@@ -296,17 +296,17 @@ export function planCells(fields: number, placing: FilePlacing): Int32Array {
   return cells;
 }
 
-/** Texts that a file may have. Each text of a record sets a column of the data to a value. */
+/** Builds the task for the table of known texts. Each entry makes a text set one output column to a value. */
 export function knownTexts(fields: number, placing: FilePlacing): KnownTask {
   const { features, label, codes, noLabels, noRows, texts: read, habits } = placing;
   const records = recordsOf(fields, placing);
-  // Codes come first, as the first entry of a text counts.
+  // Missing-value codes come first, because the first entry for a text wins.
   const known = knownCodes(
     [...new Set([...records.features, ...(label ? [label.at] : [])])],
     codes,
   );
   const know = (...text: KnownText) => known.push(text);
-  /** Texts of a column that TypeScript reads. */
+  /** Adds the texts of a column that is parsed in TypeScript, with their values. */
   const knowRead = (field: number, ...[record, to, readText]: readonly [number, number, Read]) => {
     for (const text of read.get(field) ?? []) {
       const value = readText(text);

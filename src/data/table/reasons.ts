@@ -1,4 +1,4 @@
-// Why columns of a table are left out, in the words of their cells: a training and inspect say the same.
+// Explains why columns of a table are dropped, with sample cells. Shared by training and `inspect`.
 import { dateOf } from '../cells/dates.ts';
 import { western } from '../cells/western.ts';
 import type { ColumnFacts } from './facts.ts';
@@ -14,7 +14,7 @@ function samplesOf({ texts, first }: ColumnFacts, most: number): string {
     .join(', ');
 }
 
-/** Forms of cells that have lost their data, each with an explanation. */
+/** Patterns of cells that were garbled on export, each with an explanation. */
 const strange: readonly (readonly [form: RegExp, what: string])[] = [
   [
     /^\[[-+\d.e,\s]*\.\.\.[-+\d.e,\s]*\]?$/i,
@@ -27,16 +27,16 @@ const strange: readonly (readonly [form: RegExp, what: string])[] = [
   [/^(b["']|bytearray\()/, 'bytes as Python prints them; write their numbers: list()'],
 ];
 
-/** Explains a column whose cells have lost their data; undefined for other columns. */
+/** Explains a column whose cells were garbled on export; undefined for other columns. */
 function strangeness({ texts }: ColumnFacts): string | undefined {
   const [sample = ''] = texts.keys();
   return strange.find(([form]) => form.test(sample))?.[1];
 }
 
-/** Fewest words of a text: cells with fewer words are names. */
+/** Minimum number of words in prose; shorter cells are names. */
 const WORDS = 3;
 
-/** True for a column that is left out, and whose words could be learnt from. */
+/** True for a dropped column that holds prose, so that its words could be features. */
 export function isProse(column: ColumnFacts, judgement: Judgement | undefined): boolean {
   if (judgement?.kind !== 'out' || !['text', 'identifier'].includes(judgement.why)) return false;
   const long = [...column.texts.keys()].filter((text) => text.split(/\s+/).length >= WORDS);

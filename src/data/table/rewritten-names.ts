@@ -1,5 +1,5 @@
-// Names of columns as other programs have them. LightGBM writes city_name for "city name"; XGBoost refuses [, ] and <,
-// so people make price__CHF_ or priceCHF of "price [CHF]". Used for files (match.ts) and for single rows.
+// Matches column names that another library has rewritten. LightGBM writes city_name for "city name". XGBoost rejects
+// [, ] and <, so people turn "price [CHF]" into price__CHF_ or priceCHF. Used for files (match.ts) and single rows.
 
 /** Normal form of names for comparisons: spreadsheets and people change blanks and capitals. */
 export const folded = (name: string): string => name.trim().replace(/\s+/g, ' ').toLowerCase();
@@ -19,15 +19,15 @@ export function isRewritten(written: string, name: string): boolean {
 }
 
 export type Found = {
-  /** Place of each column of the model among the names; −1: none. */
+  /** For each column of the model, its index in `names`, or −1. */
   readonly places: readonly number[];
-  /** The rule that names broke: two fit a column, or two columns a name. */
+  /** Set if the match is ambiguous: two names match one column, or two columns match one name. */
   readonly doubt?: string;
 };
 
 /**
- * Finds columns of a model by rewritten names, among the names that no other column has. `places`: places of the
- * columns whose names were not rewritten.
+ * Matches the model's remaining columns to the unused `names`, allowing for rewriting. `places`: the matches found so
+ * far, with −1 for an unmatched column.
  */
 export function findRewritten(
   columns: readonly string[],

@@ -1,9 +1,9 @@
-// The schema of the table that a model was trained on: columns by name and kind, the label, the categories, and the
-// replacements of missing cells. It is saved with the model, and every later file is read in its terms.
+// The schema of a model's training table: column names and types, the label, the categories, and the fill values for
+// missing cells. It is saved with the model, and every later file is read according to it.
 
 export type ColumnPlace = {
   readonly name: string;
-  /** Its name in the file, where other columns have it too. */
+  /** The name as written in the file, if that is a duplicate. */
   readonly heading?: string;
   /** Position in the training file, from 0. */
   readonly at: number;
@@ -11,7 +11,7 @@ export type ColumnPlace = {
 
 /** Source of a feature that is not the plain value of its column. */
 export type Part = {
-  /** The column of the file: a feature has a name of its own. */
+  /** Name of the source column in the file; the feature has a different name. */
   readonly column: string;
 } &
   /** `form`: how the dates are written. */
@@ -25,35 +25,35 @@ export type Part = {
     | { readonly of: 'choice'; readonly choice: string; readonly separator: string }
   );
 
-/** Place of a feature: its column in the file, and its columns in the data, which have one number a row each. */
+/** Where a feature comes from in the file, and which columns of the encoded data it takes. */
 type Place = ColumnPlace & {
   readonly part?: Part;
   /** The feature's first column in the data. */
   readonly to: number;
-  /** Column of the data that is 1 where the cell is missing; absent if no cell was missing. */
+  /** Indicator column that is 1 where the cell is missing, if the feature has one. */
   readonly missing?: number;
   /** Used in training only: later files may lack it. */
   readonly aside?: true;
 };
 
 /**
- * Form of the cells in a column of numbers or dates. It decides ambiguous cells only. Models without this record
- * use the form of the whole table.
+ * The format of the cells in a number or date column. It only matters for ambiguous cells. A model that lacks it uses
+ * the conventions of the whole table.
  */
 export type CellForm = {
-  /** For numbers: the sign that separates fractions. */
+  /** For numbers: the decimal separator. */
   readonly decimal?: ',' | '.';
   /** Unit of the measurements, as in 8.2 kg. */
   readonly unit?: string;
-  /** The numbers are times: 14:30 is 14.5 hours. 59:30 has hours, too, or minutes if other cells are like 1:02:15. */
+  /** The numbers are times: 14:30 is 14.5 hours. With 'minutes', 59:30 is mm:ss, as other cells are like 1:02:15. */
   readonly times?: 'hours' | 'minutes';
-  /** Texts that mark missing cells in this column, besides the texts that do so in every table. */
+  /** Markers for missing cells in this column, in addition to the universal ones. */
   readonly missing?: readonly string[];
-  /** TypeScript reads the numbers, which may have a multiple, a flag or several parts: 1.2M, 11.0 H, 7 1/2. */
+  /** The numbers are parsed in TypeScript; they may have a multiplier, a flag or several parts: 1.2M, 11.0 H, 7 1/2. */
   readonly amounts?: true;
-  /** The letter behind negative amounts: S beside H, or O (west) beside E. */
+  /** The suffix of negative amounts: S (debit) next to H, or O (west) next to E. */
   readonly negative?: string;
-  /** TypeScript reads the dates: 2023Q2. */
+  /** The dates are parsed in TypeScript: 2023Q2. */
   readonly written?: true;
   /** A label that is a date, as days since 1970. */
   readonly date?: true;
@@ -72,13 +72,13 @@ export type NumberColumn = Place & {
   readonly form?: CellForm;
 };
 
-/** A column of categories: each category is a column of the data, from `to` on. */
+/** A one-hot encoded column: each category is a column of the data, from `to` on. */
 export type CategoryColumn = Place & {
   readonly kind: 'category';
   readonly categories: readonly string[];
 };
 
-/** A column that becomes the number of its category; NaN: it is missing, or too rare to have one. */
+/** A column that is encoded as its category's index; NaN if the cell is missing, or its category is too rare. */
 export type CodeColumn = Place & {
   readonly kind: 'code';
   readonly categories: readonly string[];
@@ -105,7 +105,7 @@ export type TargetColumn = (
   /** Classes that are numbers: 1 and 1.0 are one. */
   | (NumberColumn & { readonly categories: readonly string[] })
 ) & {
-  /** Evidence for classes or numbers, when neither the model nor the user decides. */
+  /** Why it was taken as classes or as numbers, if neither the model nor the user decided. */
   readonly why?: string;
 };
 
@@ -114,25 +114,25 @@ export type Reason = 'index' | 'identifier' | 'text' | 'part' | 'empty' | 'const
 export type LeftOut = ColumnPlace & { readonly why: Reason };
 
 export type Schema = {
-  /** The file had a line of names: later ones are matched by name. */
+  /** The training file had a header, so later files are matched by column name. */
   readonly named: boolean;
-  /** Another program has written the names, perhaps changed: see rewritten-names.ts. */
+  /** The names come from another library, which may have changed them: see rewritten-names.ts. */
   readonly rewritten?: true;
   readonly fields: number;
   readonly features: readonly FeatureColumn[];
   readonly leftOut: readonly LeftOut[];
   /** The label column, with its form if numbers are predicted. */
   readonly label: (ColumnPlace & { readonly form?: CellForm }) | null;
-  /** Several predicted columns, in place of a label. Files are read with them behind the features: see targets.ts. */
+  /** Several target columns, instead of a label. They are loaded after the features: see targets.ts. */
   readonly targets?: readonly TargetColumn[];
   /** Codes that stand for missing values in any column. */
   readonly missingValues?: readonly string[];
-  /** Conventions for the numbers and dates of the file, for cells with two readings. */
+  /** The file's conventions for numbers and dates, used for ambiguous cells. */
   readonly decimal: ',' | '.';
   readonly dayFirst: boolean;
 };
 
-/** A column of dates with nothing but a form: `readerOf` needs no more. */
+/** A stub date column with only a format, which is all that `readerOf` needs. */
 export const dateColumn = (form: CellForm): NumberColumn => {
   return { kind: 'date', name: '', at: 0, to: 0, form };
 };
@@ -145,7 +145,7 @@ export function placeOf({ name, heading, at }: Required<ColumnPlace>): ColumnPla
 export const predictsDates = ({ schema }: { readonly schema?: unknown }): boolean =>
   (schema as Schema | undefined)?.label?.form?.date === true;
 
-/** Name of the column of a file whose cells a feature is made of. */
+/** Name of the file column that a feature is computed from. */
 export const cellName = ({ name, part }: Pick<FeatureColumn, 'name' | 'part'>): string =>
   part?.column ?? name;
 
@@ -155,7 +155,7 @@ export function ownColumns(features: readonly FeatureColumn[]): readonly Feature
   return features.filter(({ at }) => seen.size < seen.add(at).size);
 }
 
-/** How the cells of a column are written. Without a record, the conventions of the whole table count. */
+/** The cell format of a column. Falls back to the conventions of the whole table. */
 export function formOf(
   column: FeatureColumn | Schema['label'] | undefined,
   { decimal, dayFirst }: Pick<Schema, 'decimal' | 'dayFirst'>,
@@ -164,11 +164,11 @@ export function formOf(
   return form ?? { decimal, dayFirst };
 }
 
-/** The sign that a reader expects in the fractions of a column. */
+/** The decimal separator that a column is read with. */
 export const decimalOf = (...column: Parameters<typeof formOf>): ',' | '.' =>
   formOf(...column).decimal ?? '.';
 
-/** Columns of the data that a feature takes. */
+/** Number of data columns that a feature takes. */
 export function widthOf(feature: FeatureColumn): number {
   if (feature.kind === 'words') return feature.words.length;
   const values = feature.kind === 'category' ? feature.categories.length : 1;

@@ -39,8 +39,8 @@ import { where } from '../lists.ts';
 import { tellIdle } from '../open/look.ts';
 
 /**
- * By column number, the option that gives a column another role than a feature or the label: weights of the rows, or
- * their groups. @throws ERR_CONFIG
+ * Maps column indices to the option that gives them a special role, such as row weights or groups.
+ * @throws ERR_CONFIG
  */
 const rolesOf = (
   columns: readonly ColumnFacts[],
@@ -52,7 +52,7 @@ const rolesOf = (
     ),
   );
 
-/** The schema by which a table is read, for a training set or in the terms of a model. */
+/** The result of examining a table: its schema, and how to read this file with it. */
 export type Studied = {
   readonly schema: Schema;
   readonly placing: FilePlacing;
@@ -61,8 +61,8 @@ export type Studied = {
   readonly notes: readonly string[];
   readonly doubts: readonly string[];
   /**
-   * Set if the first lines show plain numbers in all columns but the label; −1: no label. Then a faster kernel reads
-   * the file, which refuses all other cells.
+   * Set if the first lines show only plain numbers outside the `label` column (−1 without a label). A faster kernel
+   * then reads the file, and rejects any other cell.
    */
   readonly plain?: { readonly label: number };
 };
@@ -81,7 +81,7 @@ function groupAt(
 }
 
 /**
- * The columns that options name, by their numbers. `targets`: several to predict, in place of a target.
+ * Resolves the options that name columns to indices. `targets` replaces `target` if several columns are predicted.
  * @throws ERR_CONFIG for a column that the table does not have
  */
 function namedColumns(columns: readonly ColumnFacts[], shape: CsvShape, options: SamplesOptions) {
@@ -119,7 +119,7 @@ function namedColumns(columns: readonly ColumnFacts[], shape: CsvShape, options:
 
 type Named = ReturnType<typeof namedColumns>;
 
-/** Judges all columns. `takesCounts`: a column that counts the rows may be a feature. */
+/** Infers the types of all columns. `takesCounts`: a column that looks like a row index may be a feature. */
 function judgeColumns(
   columns: readonly ColumnFacts[],
   probe: Probe,
@@ -153,13 +153,13 @@ function judgeColumns(
   const hasFeature = columns.some(
     ({ at }) => !named.isPredicted(at) && judged.get(at)?.kind !== 'out',
   );
-  // A column that counts the rows may be the only feature.
+  // If no feature is left, retry and allow a column that looks like a row index.
   if (!hasFeature && !takesCounts) return judgeColumns(columns, probe, table, named, true);
   if (table.decimal === undefined) doubts.push(...thousandsDoubts(columns, judged));
   return { habits, doubts, notes, judged };
 }
 
-/** The judgement of a column of categories, all of whose texts are known: at most `most`. */
+/** Final judgement of a categorical column, once its texts are listed. `most`: the maximum number of categories. */
 function judgeCategories(column: ColumnFacts, named: Named, most: number, path: string): Judgement {
   const why = named.kindOf(column.at) === 'categorical' ? undefined : tooDistinct(column);
   if (why !== undefined) return { kind: 'out', why };
@@ -168,7 +168,7 @@ function judgeCategories(column: ColumnFacts, named: Named, most: number, path: 
   throw new SystemError('ERR_DATA', `${path}: ${rule}; --drop leaves it out`);
 }
 
-/** Reads a table and judges its columns. `mayHave`: true for a column to read again, in search of codes such as 999. */
+/** Profiles a table and infers its column types. `mayHave` selects columns to re-read for codes such as 999. */
 export async function examine(
   session: Session,
   probes: Probes,
@@ -222,8 +222,8 @@ const inFile = ({ path }: Probe, texts: readonly string[]) =>
   texts.map((text) => `${path}: ${text}`);
 
 /**
- * Completes the reading of a table with the texts that kernels do not read themselves. Lines that are no rows are left
- * out, with doubts that say so, unless `everyLine` is to get a prediction.
+ * Completes a placing with the texts that are parsed in TypeScript. Totals and repeated headers are dropped with a
+ * warning, unless `everyLine` needs a prediction.
  */
 export function placed(
   probe: Probe,
@@ -238,7 +238,7 @@ export function placed(
 
 export type Examined = Awaited<ReturnType<typeof examine>>;
 
-/** Takes the words of a column of texts without --text if no other column can be a feature. */
+/** If the only possible feature is a single text column, uses its words even without --text. */
 function takeOnlyText(
   columns: readonly ColumnFacts[],
   judged: Map<number, Judgement>,
@@ -251,7 +251,7 @@ function takeOnlyText(
   if (texts.length === 1) judged.set(texts[0]!.at, { kind: 'words' });
 }
 
-/** Judges several columns to predict, which stand behind the features. */
+/** Infers the types of multiple target columns, which are placed after the features. */
 async function judgeTargets(
   session: Session,
   probes: Probes,
@@ -274,7 +274,7 @@ async function judgeTargets(
   return { ...schema, targets: seen.map((one, i) => judgeTarget(one, first + i, how)) };
 }
 
-/** ln((1 + rows) / documents): a word in all documents counts next to nothing. A few digits are enough. */
+/** Inverse document frequency, ln((1 + rows) / documents), to six digits. It is near 0 for a word in every row. */
 const rarityOf = (documents: number, rows: number) =>
   Number(Math.log((1 + rows) / documents).toPrecision(6));
 
@@ -288,8 +288,8 @@ async function tableOf(
 }
 
 /**
- * The words that several rows have in columns of texts, and the tables that number these words. @throws ERR_CONFIG for
- * options about words, in a table without texts
+ * Builds the vocabulary of each text column, the words that occur in several rows, and its word table.
+ * @throws ERR_CONFIG for options about words if the table has no text column
  */
 async function learnWords(
   session: Session,
@@ -321,13 +321,13 @@ async function learnWords(
     const rarity = documentsWith.map((n) => rarityOf(n, rows));
     const cut = (notes & CUT) !== 0 && { cut: true as const };
     words.set(field, { words: vocabulary, ...(tfIdf && { rarity }), ...cut });
-    // The table of a host that has read a part of the texts lacks words.
+    // A host that read only its share has an incomplete table, so build one from the full vocabulary.
     lexicons.set(field, alone ? { table, map, shift } : await tableOf(session, probes, vocabulary));
   }
   return { words, lexicons };
 }
 
-/** True for a column of plain numbers with fractions, which are no classes. */
+/** True for a column of fractional plain numbers: measurements rather than classes. */
 const isMeasured = (column: ColumnFacts | undefined): boolean =>
   column !== undefined &&
   column.fractions > 0 &&
@@ -369,7 +369,7 @@ export async function study(
   };
 }
 
-/** `form`: the form of the numbers that a model has learnt. */
+/** `form`: the number format of the label in the training data. */
 type LabelHints = { habits: Habits; path: string; everyText: boolean; form?: CellForm | undefined };
 
 function labelPlan(column: ColumnFacts, kind: Labelling, hints: LabelHints): LabelPlan | undefined {
@@ -392,7 +392,7 @@ function labelPlan(column: ColumnFacts, kind: Labelling, hints: LabelHints): Lab
   throw errorAt(path, line, 1, rule, `${value}; ${remedy}`);
 }
 
-/** Examines a file that is read in the terms of a model. */
+/** Examines a file that is read with the schema of a trained model. */
 export async function adopt(
   session: Session,
   probes: Probes,

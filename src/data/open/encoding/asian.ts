@@ -1,12 +1,12 @@
-// East Asian encodings have two bytes a character. Every language has a few thousand common characters, which stand
-// together in the tables: their frequency in a text tells the encodings apart.
+// Scores East Asian two-byte encodings. Each language has a few thousand common characters in contiguous byte ranges,
+// so the frequency of those ranges in a text tells the encodings apart.
 import { decoderOf } from './pages.ts';
 
 type Range = {
   /** The range has the characters whose first byte is from `from` to `to`. */
   readonly from: number;
   readonly to: number;
-  /** Share of the text's characters, and number of characters in the range. */
+  /** Expected share of a text's characters that fall in the range, and the number of characters in the range. */
   readonly share: number;
   readonly size: number;
 };
@@ -83,14 +83,14 @@ export const ASIAN: readonly AsianPage[] = [
   },
 ];
 
-/** Value of a character outside all ranges, and of bytes that are not characters. */
+/** Log-likelihood of a character outside all ranges, and of an invalid byte sequence. */
 const OUTSIDE = -17;
 const COMMON_SHARE = 0.4;
-/** Value of a Latin letter, and of one beside a character of the language. */
+/** Log-likelihood of an ASCII byte, and the extra penalty for a Latin letter next to an Asian character. */
 const LATIN = -3;
 const MIXED = -3;
 
-/** The words in this encoding, and their likelihood, as a logarithm. */
+/** Decodes the words in this encoding, and returns them with their log-likelihood. */
 export function rateAsian({ name, ranges, common, rare }: AsianPage, words: readonly Uint8Array[]) {
   let chance = -rare;
   const decoded = words.map((word) => {
@@ -110,7 +110,7 @@ export function rateAsian({ name, ranges, common, rare }: AsianPage, words: read
     chance += MIXED * (text.match(/[A-Za-z](?=[^\0-\x7f])|[^\0-\x7f](?=[A-Za-z])/g)?.length ?? 0);
     for (const character of text) {
       if (character === '\ufffd') chance += OUTSIDE;
-      // Replaces the value from the range, which is about 0.6 / 3000.
+      // Replace the range's probability, about 0.6 / 3000, by the probability of a common character.
       else if (common.includes(character))
         chance += Math.log((COMMON_SHARE / common.length) * 5000);
     }

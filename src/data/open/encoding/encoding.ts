@@ -1,5 +1,5 @@
-// The encoding of a file: the one that a mark in its first bytes declares, else the named one, else the one detected
-// from all of its text.
+// Determines the encoding of a file: from its byte order mark, else from --encoding, else by detection on the whole
+// text.
 import { readPieces } from '../../parse/stream.ts';
 import { createSample, VALID } from './evidence.ts';
 import { judge, type Judgement } from './judge.ts';
@@ -14,7 +14,7 @@ export type Encoded = {
   readonly notes: readonly Note[];
 };
 
-/** Least lead of the best reading in log-likelihood: odds of 4 or 5 to 1. */
+/** Minimum log-likelihood margin of the best encoding over the runner-up: odds of 4 or 5 to 1. */
 const SURE = 1.5;
 /** Text is UTF-8 with stray bytes if it has at least this many valid characters for each stray byte. */
 const WHOLE = 4;
@@ -26,7 +26,7 @@ function contrast({ words, other }: Judgement): [string, string] {
   return [show(words[at]), show(other?.words[at])];
 }
 
-/** UTF-8, whose invalid bytes are read in the code page of Western Europe. */
+/** A UTF-8 decoder that reads invalid bytes as windows-1252. */
 function mixedDecoder(): Decoder {
   const page = new TextDecoder('windows-1252');
   const wide = new RegExp(`((?:${VALID.source})+)|[\\x80-\\xff]`, 'g');
@@ -70,13 +70,13 @@ async function findOut(path: string, source: Parameters<typeof readPieces>[0]): 
   return { name: found.encoding, decoder: decoderOf(found.encoding, true), notes };
 }
 
-/** Declares a text as UTF-8. */
+/** The UTF-8 byte order mark. */
 const MARK = Buffer.of(0xef, 0xbb, 0xbf);
 
 /** The encoding of the text of a task. */
 export async function encodingOf(task: OpenTask): Promise<Encoded> {
   const { path, place, control, wrapping, encoding } = task;
-  // A mark is stronger evidence than a name.
+  // A byte order mark overrides --encoding.
   const name = wrapping === 'text' ? encoding : wrapping;
   if (name === undefined || (wrapping === 'text' && MARK.equals(headOf(place, 3)))) {
     return findOut(path, { path: place, control });

@@ -1,19 +1,19 @@
-// Collects words of a file that have bytes beyond ASCII.
+// Samples the words of a file that are not valid UTF-8, as evidence for detecting its encoding.
 
-/** Largest number of words that are kept, and bytes of each. */
+/** Maximum number of sampled words, and maximum bytes per word. */
 const WORDS_MAX = 2000;
 const WORD_BYTES = 60;
 export const VALID = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}/g;
 
-/** Most bytes at the end of a piece that wait for the next piece, since their word may go on there. */
+/** Maximum number of bytes carried over to the next piece, where their word may continue. */
 const LONGEST = 4096;
-/** Bytes from here on may be parts of letters in some encoding. */
+/** Bytes from this value up may be part of a letter in some encoding. */
 const LETTERS = 0x40;
 
 export type Evidence = {
-  /** Bytes as characters 0 to 255. */
+  /** Raw bytes, as Latin-1 strings. */
   readonly words: readonly string[];
-  /** Characters that are valid UTF-8, and bytes beyond ASCII that are not. */
+  /** Counts of valid multi-byte UTF-8 characters, and of invalid bytes. */
   readonly valid: number;
   readonly stray: number;
   /** 1-based place of the first word with a byte that is not UTF-8. */
@@ -52,7 +52,7 @@ export function createSample() {
       const strays = word.replace(VALID, '').replace(/[^\x80-\xff]+/g, '').length;
       valid += word.match(VALID)?.length ?? 0;
       stray += strays;
-      // Words that are UTF-8 are no evidence about the others.
+      // Valid UTF-8 words say nothing about the encoding of the rest.
       if (strays === 0) continue;
       if (stray === strays) walk(text.slice(0, at));
       if (words.size < WORDS_MAX) words.add(word.slice(0, WORD_BYTES));

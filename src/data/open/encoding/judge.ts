@@ -1,5 +1,5 @@
-// Detects the code page of a text: in the right one its words are most like words of a language. The probability of a
-// letter depends on the letter before it, so that a few words are enough.
+// Detects the code page of a text: the one in which its words look most like some language. Words are scored with a
+// letter bigram model, so a few words are enough.
 import { ASIAN, rateAsian } from './asian.ts';
 import { languageOf, type Language } from './languages.ts';
 import { decoderOf } from './pages.ts';
@@ -7,7 +7,7 @@ import { decoderOf } from './pages.ts';
 type Page = {
   readonly name: string;
   readonly languages: readonly string[];
-  /** Frequency of the page relative to the commonest page, as a negative logarithm. */
+  /** Prior penalty: −log of the page's frequency relative to the most common page. */
   readonly rare: number;
 };
 
@@ -32,7 +32,7 @@ const PAGES: readonly Page[] = [
   { name: 'cp852', languages: central, rare: 4 },
 ];
 
-/** Signs that texts have between words; within a word they are unlikely. */
+/** Punctuation and symbols that are common between words, but unlikely inside one. */
 const SIGNS = '’‘“”„«»–—…•€£§°©®™¿¡·½²³µ±×№\u00a0';
 const cost = { sign: 5, apostrophe: 3, signInWord: 10, other: 16, capital: 5, capitals: 2 };
 
@@ -65,7 +65,7 @@ function chanceOf(word: string, language: Language): number {
   return before === ' ' ? sum : sum + language(before, ' ');
 }
 
-/** An encoding that the words may be in. */
+/** A candidate encoding, and the words decoded with it. */
 export type Reading = { readonly encoding: string; readonly words: readonly string[] };
 
 export type Judgement = Reading & {

@@ -1,19 +1,19 @@
-// Frequencies of letter pairs in a language, learnt from the names that Node's own ICU has for countries, languages
-// and currencies: about a thousand words of each, in a millisecond.
+// Letter bigram models of languages. Each is trained in a millisecond on about a thousand words: the names of
+// countries, languages and currencies in Node's ICU data.
 import { countUp } from '../../lists.ts';
 
-/** Probability of a letter behind another one, as a logarithm; a blank stands before and behind a word. */
+/** Log-probability of `letter` after `before`. A space marks the start and the end of a word. */
 export type Language = (before: string, letter: string) => number;
 
-/** Smoothing of rare pairs: the frequency of a letter counts as much as this number of pairs. */
+/** Smoothing: the unigram distribution gets the weight of this many observed pairs. */
 const TRUST = 30;
-/** Count for a letter that the names lack. */
+/** Pseudo-count added to every letter, so that unseen letters are possible. */
 const UNSEEN = 0.1;
 const LETTERS = 200;
 
 type Kind = 'region' | 'language' | 'currency';
 
-/** Codes of two letters that have a name. */
+/** All two-letter codes that ICU has a name for. */
 function codesOf(kind: 'region' | 'language', alphabet: string): readonly string[] {
   const names = new Intl.DisplayNames(['en'], { type: kind, fallback: 'none' });
   const codes = [...alphabet].flatMap((first) => [...alphabet].map((second) => first + second));

@@ -1,5 +1,5 @@
-// The encodings of text: their usual names, and decoders. Node knows the encodings of the web. Three code pages of
-// DOS, which spreadsheets still save, are here.
+// Text encodings: their names and decoders. Node provides the encodings of the web. This file adds UTF-32 and three DOS
+// code pages that spreadsheets still write.
 
 /** Decodes bytes piece by piece; `end` returns the text for an incomplete last character. */
 export type Decoder = { decode(bytes: Uint8Array): string; end(): string };
@@ -17,7 +17,7 @@ const DOS: Readonly<Record<string, string>> = {
     'ÓßÔŃńňŠšŔÚŕŰýÝţ´\u00ad˝˛ˇ˘§÷¸°¨˙űŘř■\u00a0',
 };
 
-/** Names of Python, Java and Windows that the web does not know. */
+/** Aliases used by Python, Java and Windows that `TextDecoder` does not know. */
 const OTHER_NAMES: Readonly<Record<string, string>> = {
   'latin-1': 'latin1',
   'latin-2': 'latin2',
@@ -37,7 +37,7 @@ const OTHER_NAMES: Readonly<Record<string, string>> = {
   utf32: 'utf-32le',
 };
 
-/** An encoding's own name; undefined for an unknown name. */
+/** The canonical name of an encoding; undefined if it is unknown. */
 export function encodingNamed(name: string): string | undefined {
   const given = name
     .trim()
@@ -50,7 +50,7 @@ export function encodingNamed(name: string): string | undefined {
     try {
       return new TextDecoder(label).encoding;
     } catch {
-      // The next one may be known.
+      // Unknown label: try the next spelling.
     }
   }
   return undefined;

@@ -1,4 +1,5 @@
-// A zip file: a workbook, arrays, or one file, which is taken out. With several files, the user has to choose.
+// Opens a zip file that is a workbook, NumPy arrays, or a single file to extract. With several files, the user must
+// choose.
 import { SystemError } from '../../../base/errors.ts';
 import { withOutput } from '../output.ts';
 import { refuse } from '../refused.ts';
@@ -9,7 +10,7 @@ import type { Bytes } from '../../bytes.ts';
 import type { Opened, OpenTask } from '../../tasks.ts';
 import { assertBounded } from './bound.ts';
 
-/** Documents that are archives, by an entry that all of them have. */
+/** Document formats that are zip files, recognised by a characteristic entry. */
 const documents: readonly (readonly [entry: string, what: string, next: string])[] = [
   ['xl/workbook.bin', 'a binary workbook (xlsb)', spreadsheet],
   ['word/document.xml', 'a Word document', 'save it as plain text'],
@@ -18,11 +19,11 @@ const documents: readonly (readonly [entry: string, what: string, next: string])
   ['Index/Document.iwa', 'a document of Numbers or Pages', 'export it as CSV or plain text'],
 ];
 
-/** Entries that are not files: folders, and notes of macOS about files. */
+/** False for folders and for macOS metadata. */
 const isFile = ({ name }: Entry) =>
   !name.endsWith('/') && !/(^|\/)(__MACOSX\/|\._|\.DS_Store$)/.test(name);
 
-/** The unpacked bytes are compared with the size of the file, not with packed sizes: entries may share their bytes. */
+/** Zip-bomb check. It uses the file size rather than the entries' packed sizes, because entries may overlap. */
 function assertUnpacks(path: string, { file, entries }: Zip): void {
   const bytes = sumOf(entries, (entry) => entry.bytes);
   assertBounded(path, file.size, bytes);

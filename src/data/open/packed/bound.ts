@@ -1,10 +1,10 @@
-// Limits the size of an unpacked file. A file of some megabytes may unpack to gigabytes of one byte: that is
-// detected before the disk is full: from the size that an archive declares, or else while it is unpacked.
+// Guards against decompression bombs: a few megabytes can unpack to gigabytes. The size is checked before the disk
+// fills up, from what the archive declares or else during unpacking.
 import { SystemError } from '../../../base/errors.ts';
 import { bytesText } from '../../../base/format.ts';
 import { limits } from '../../../base/limits.ts';
 
-/** @throws ERR_DATA when `bytes` is more than a file of `packed` bytes may become */
+/** @throws ERR_DATA if a file of `packed` bytes may not unpack to as many as `bytes` */
 export function assertBounded(path: string, packed: number, bytes: number): void {
   const { unpackedBytes, unpackedRatio } = limits;
   if (bytes <= Math.max(unpackedBytes, packed * unpackedRatio)) return;

@@ -42,15 +42,15 @@ function createBits(more: () => Uint8Array | undefined) {
       count -= bits;
       return (held >>> count) & ((1 << bits) - 1);
     },
-    /** The next bits, which stay; at most 24. */
+    /** Returns the next bits without consuming them; at most 24. */
     peek(bits: number): number {
       fill(bits);
       return (held >>> (count - bits)) & ((1 << bits) - 1);
     },
     skip: (bits: number) => void (count -= bits),
-    /** Streams begin with whole bytes. */
+    /** Skips to the next byte boundary, where a new stream can start. */
     align: () => void (count -= count % 8),
-    /** Nothing follows but padding. */
+    /** True if no input is left. */
     isAtEnd(): boolean {
       while (count === 0 && at === bytes.length) {
         const next = more();
@@ -65,7 +65,7 @@ function createBits(more: () => Uint8Array | undefined) {
 
 type Bits = ReturnType<typeof createBits>;
 
-/** Huffman codes by their length: the limit of the codes of each length, and where the symbols of this length begin. */
+/** A canonical Huffman table, indexed by code length: the upper limit of the codes, and their offset into `symbols`. */
 type Codes = {
   readonly limits: Int32Array;
   readonly bases: Int32Array;
@@ -94,7 +94,7 @@ function readCodes(bits: Bits, symbols: number): Codes {
   return { limits, bases, symbols: ordered };
 }
 
-/** The bytes that the block has, in their order. */
+/** The byte values that occur in the block, ascending. */
 function readAlphabet(bits: Bits): number[] {
   const groups = bits.read(16);
   const used: number[] = [];
@@ -106,7 +106,7 @@ function readAlphabet(bits: Bits): number[] {
   return used;
 }
 
-/** Moves the number at a place to the front, and returns it. */
+/** Moves the element at index `place` to the front, and returns it. */
 function toFront(list: Uint8Array | number[], place: number): number {
   const found = list[place]!;
   for (let i = place; i > 0; i--) list[i] = list[i - 1]!;
@@ -124,7 +124,7 @@ function readSelectors(bits: Bits, tables: number): Uint8Array {
   });
 }
 
-/** Reads a block into the low bytes of `sorted`, and counts them. */
+/** Decodes a block into the low bytes of `sorted`, counts each byte value in `counts`, and returns the size. */
 function readSorted(bits: Bits, sorted: Uint32Array, counts: Int32Array): number {
   const latest = Uint8Array.from(readAlphabet(bits));
   const tables = bits.read(3);
@@ -169,7 +169,7 @@ function readSorted(bits: Bits, sorted: Uint32Array, counts: Int32Array): number
   throw damaged();
 }
 
-/** The text of a block, without its runs, into `out`; returns its checksum. */
+/** Undoes the Burrows-Wheeler transform and the run-length coding of a block, into `out`. Returns the CRC. */
 function writeBlock(sorted: Uint32Array, size: number, first: number, out: Output): number {
   let at = sorted[first]! >>> 8;
   let crc = -1;
@@ -216,7 +216,7 @@ function createOutput(write: (piece: Uint8Array) => void) {
 
 function inflateBlock(bits: Bits, sorted: Uint32Array, out: Output): void {
   const wanted = (bits.read(16) << 16) | bits.read(16);
-  // Blocks in random order were written before 1999 only.
+  // Randomized blocks are not supported; bzip2 has not written them since 1999.
   if (bits.read(1) === 1) throw damaged();
   const first = bits.read(24);
   const counts = new Int32Array(256);
@@ -231,7 +231,7 @@ function inflateBlock(bits: Bits, sorted: Uint32Array, out: Output): void {
   if (writeBlock(sorted, size, first, out) !== wanted) throw damaged();
 }
 
-/** Inflates the pieces that `more` gives, one stream behind the other. @throws RangeError for damaged or cut data */
+/** Inflates one or more concatenated streams, read from `more`. @throws RangeError for damaged or truncated data */
 export function inflateBzip2(
   more: () => Uint8Array | undefined,
   write: (piece: Uint8Array) => void,

@@ -14,7 +14,7 @@ type Unpacker = (
 ) => Promise<void>;
 
 const unpackers: Readonly<Record<string, Unpacker>> = {
-  // Several files may follow one another.
+  // A gzip file may have several concatenated members.
   gzip: (pieces, write) =>
     pipeline(pieces, createGunzip({ chunkSize: 4 * PIECE_BYTES }), async (inflated) => {
       for await (const piece of inflated as AsyncIterable<Uint8Array>) write(piece);

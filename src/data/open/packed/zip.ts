@@ -29,14 +29,14 @@ const END64_PLACE = 0x07064b50;
 const ENTRY = 0x02014b50;
 const ENTRY_BYTES = 46;
 const LOCAL_BYTES = 30;
-/** Marks a size or place that stands in an extra field, in files beyond 4 GiB. */
+/** Marks a size or offset that is stored in the ZIP64 extra field, in files beyond 4 GiB. */
 const ELSEWHERE = 0xffffffff;
 const STORED = 0;
 const DEFLATED = 8;
 
 const damaged = (what: string) => new RangeError(`zip: ${what}`);
 
-/** Place and size of the directory. */
+/** Offset and size of the central directory. */
 function directoryOf(file: Bytes): { at: number; bytes: number } {
   const { size } = file;
   const from = Math.max(size - END_BYTES - COMMENT_BYTES, 0);
@@ -51,7 +51,7 @@ function directoryOf(file: Bytes): { at: number; bytes: number } {
   return { at: Number(large.readBigUInt64LE(48)), bytes: Number(large.readBigUInt64LE(40)) };
 }
 
-/** Replaces marked values by numbers of 64 bits from the extra field, which has only the needed ones, in this order. */
+/** Replaces each `ELSEWHERE` by the next 64-bit number of the ZIP64 extra field, which lists only those values. */
 function wide(extra: Buffer, values: readonly number[]): number[] {
   let at = 0;
   while (at + 4 <= extra.length && extra.readUInt16LE(at) !== 1) {
@@ -104,7 +104,7 @@ export async function* readEntry({ file, control }: Zip, entry: Entry): AsyncGen
     throw damaged(`compression method ${method} of ${entry.name} is not known; unpack it`);
   }
   if (packed === 0) return;
-  // A header of its own stands in front of the bytes of an entry.
+  // Skip the local header that precedes the entry's data.
   const head = readWhole(file, at, LOCAL_BYTES);
   const start = at + LOCAL_BYTES + head.readUInt16LE(26) + head.readUInt16LE(28);
   const stored = Readable.from(piecesIn(file, start, start + packed), { objectMode: false });
@@ -129,7 +129,7 @@ export async function* readEntry({ file, control }: Zip, entry: Entry): AsyncGen
   if (got !== bytes || sum !== crc) throw damaged(`${entry.name} is damaged`);
 }
 
-/** A small entry as a whole. @throws RangeError for anything else */
+/** Reads a whole entry into memory. @throws RangeError if it has more than `most` bytes, or is damaged */
 export async function entryBytes(zip: Zip, entry: Entry, most: number): Promise<Buffer> {
   if (entry.bytes > most) throw damaged(`${entry.name} is too large`);
   const pieces: Uint8Array[] = [];

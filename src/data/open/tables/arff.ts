@@ -1,4 +1,4 @@
-// ARFF, Weka's format: columns by name and type, then rows, complete or with nonzero values only.
+// Converts ARFF, Weka's format, to a table. It declares the columns by name and type, then has dense or sparse rows.
 //
 //   % a comment
 //   @relation weather
@@ -15,17 +15,17 @@ import type { Opened, OpenTask } from '../../tasks.ts';
 
 type Attribute = {
   readonly name: string;
-  /** Value that a sparse row leaves out. */
+  /** The value of a cell that a sparse row omits. */
   readonly usual: Cell;
 };
 
-/** A text in quotes of either kind, or without any, up to a separator. */
+/** One value up to the next separator: single-quoted, double-quoted or bare. */
 const TOKEN = /\s*(?:'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"|([^,\t]*?)) *(?:[,\t]|$)/y;
 const NAME = /^@attribute\s+(?:'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"|([^\s{]+))\s*(.*)$/i;
 
 const plain = (text: string) => text.replace(/\\(.)/g, '$1');
 
-/** The value where `TOKEN` stands: null for a missing one, undefined where a quote is not closed. */
+/** Reads the value at `TOKEN.lastIndex`: null if it is missing, undefined for an unclosed quote. */
 function nextValue(line: string): string | null | undefined {
   const [, single, double, bare = ''] = TOKEN.exec(line) ?? [undefined, undefined, undefined, '"'];
   const text = single ?? double;
@@ -57,7 +57,7 @@ function attributeOf(line: string): Attribute | undefined {
   };
 }
 
-/** All values of a sparse row, `{place value, …}`. */
+/** Expands a sparse row, `{index value, …}`, to all columns. */
 function wholeRow(text: string, attributes: readonly Attribute[]): Cell[] | undefined {
   const row = attributes.map(({ usual }) => usual);
   const places = /\s*(\d+)\s/y;
@@ -74,7 +74,7 @@ function wholeRow(text: string, attributes: readonly Attribute[]): Cell[] | unde
 
 /** The cells of a row; undefined if there are more or fewer than columns. */
 function rowOf(line: string, attributes: readonly Attribute[]): Cell[] | undefined {
-  // A weight may stand behind the values.
+  // Drop the optional instance weight after the values.
   const text = line.replace(/,\s*\{[\d.\s]+\}$/, '');
   const sparse = /^\{(.*)\}$/.exec(text)?.[1];
   const row = sparse === undefined ? valuesIn(text) : wholeRow(sparse.trim(), attributes);
@@ -104,7 +104,7 @@ export async function openArff(task: OpenTask): Promise<Opened> {
     takeLines(task, undefined, (line, number) => {
       last = number;
       const row = rowIn(line.trim());
-      // Every row keeps the number of its line.
+      // Write an empty line for a non-row, so that line numbers stay the same.
       if (row === undefined) output.text('\n');
       else output.row(row);
     }),

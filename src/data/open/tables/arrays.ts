@@ -1,4 +1,4 @@
-// Files of NumPy: an array of rows, or one with its labels.
+// Converts NumPy files (.npy, .npz): an array of rows, optionally with an array of labels.
 import { limits } from '../../../base/limits.ts';
 import { withOutput } from '../output.ts';
 import { entryBytes, type Zip } from '../packed/zip.ts';
@@ -10,7 +10,7 @@ import type { Opened, OpenTask } from '../../tasks.ts';
 
 const together = 'save rows and labels together, in Python: numpy.savez("data.npz", X=X, y=y)';
 
-/** An array of one file. */
+/** Converts a .npy file, which holds a single array. */
 export async function openArray(task: OpenTask, file: Bytes): Promise<Opened> {
   const array = readArray(task.path, file);
   const { shape, names, rows } = array;
@@ -30,12 +30,12 @@ export async function openArray(task: OpenTask, file: Bytes): Promise<Opened> {
 
 type Named = NumpyArray & { readonly name: string };
 
-/** Rows, and the labels that they may have. */
+/** Picks the data array and the optional label array. */
 function pairOf(
   path: string,
   arrays: readonly Named[],
 ): { data: Named; labels: Named | undefined } {
-  // Labels may stand in a column: n × 1.
+  // Labels may also be a column vector, n × 1.
   const hasList = arrays.some(({ shape }) => shape.length === 1);
   const isList = ({ shape }: Named) =>
     hasList ? shape.length === 1 : shape.length === 2 && shape[1] === 1;
@@ -53,7 +53,7 @@ function pairOf(
   throw refuse(path, { what: `a file of ${arrays.length} arrays (${list})`, next: together });
 }
 
-/** Arrays in an archive, by `numpy.savez`. */
+/** Converts a .npz archive, as written by `numpy.savez`. */
 export async function openArrays(task: OpenTask, zip: Zip): Promise<Opened> {
   const arrays: Named[] = [];
   for (const entry of zip.entries) {

@@ -1,4 +1,4 @@
-// Reads a workbook (xlsx) as its sheets, from an archive of XML. Needs neither files nor Node: web pages use it, too.
+// Reads the sheets of an xlsx workbook, an archive of XML files. Uses no Node APIs, because web pages run it too.
 import { limits } from '../../../base/limits.ts';
 import { shownBy, type Shown } from './formats.ts';
 import { createFiller, headerOf, type Merge } from './merged.ts';
@@ -27,7 +27,7 @@ async function* tagsIn(archive: Archive, name: string | undefined): AsyncGenerat
   for await (const tags of tagsOf(pieces())) yield* tags;
 }
 
-/** Texts that cells refer to by number. A text with several styles is in pieces. */
+/** Reads the shared strings, which cells refer to by index. A string with several styles is stored in pieces. */
 async function textsOf(archive: Archive, name: string | undefined): Promise<string[]> {
   const texts: string[] = [];
   let text = '';
@@ -92,7 +92,7 @@ export async function openBook(
     if (!/^sheet\/?$/.test(tag.name)) continue;
     const file = targets.get(attribute(tag, 'id') ?? '');
     const hidden = /hidden/i.test(attribute(tag, 'state') ?? '');
-    // A chart has a place among the sheets, and no cells.
+    // Skip chart sheets, which have no cells.
     if (file === undefined || /chartsheets/i.test(file)) continue;
     sheets.push({ name: attribute(tag, 'name') ?? '', hidden, file });
   }
@@ -101,7 +101,7 @@ export async function openBook(
   return { book: { path, mac, texts, styles }, sheets };
 }
 
-/** Rows that may have titles and names. */
+/** Number of leading rows searched for titles and headers. */
 const HEAD_ROWS = 50;
 
 /** Searches a sheet for the columns that have values, and for merged cells. */
@@ -124,7 +124,7 @@ async function measure(archive: Archive, { file }: Sheet, book: Book) {
 
 type Measured = Awaited<ReturnType<typeof measure>>;
 
-/** The rows of a sheet as a spreadsheet shows them, with the names of the columns in one. */
+/** Yields the rows of a sheet with merged cells filled in, and a multi-row header joined into one row. */
 async function* tableRows(
   pieces: AsyncIterable<Uint8Array>,
   book: Book,
@@ -146,7 +146,7 @@ async function* tableRows(
   }
 }
 
-/** The table in a sheet, row by row, by the numbers of the rows from 1; undefined if it has no cells. */
+/** Returns the rows of a sheet with their 1-based numbers; undefined if the sheet is empty. */
 export async function openSheet(archive: Archive, sheet: Sheet, book: Book) {
   const measured = await measure(archive, sheet, book);
   return measured.columns[1] < 0 ? undefined : tableRows(archive.read(sheet.file), book, measured);

@@ -1,5 +1,4 @@
-// Cells as comma-separated values that parsers read as they are: composed characters, numbers with a full
-// stop, dates as ISO 8601 has them, no line breaks.
+// Formats cells as CSV that the parsers can read directly: NFC, a decimal point, ISO 8601 dates, and no line breaks.
 /** null, undefined, NaN and '' are missing. */
 export type Cell = string | number | bigint | boolean | Date | null | undefined;
 
@@ -24,7 +23,7 @@ export function timeText(ms: number): string {
   return `${ms < 0 ? '-' : ''}${text}${fraction}`;
 }
 
-/** A cell in the form that readers expect; `decimal`: their decimal sign. */
+/** Formats a cell without quoting. `decimal`: the decimal separator that the reader expects. */
 export function plainText(cell: Cell, decimal: ',' | '.'): string {
   if (cell === null || cell === undefined) return '';
   if (typeof cell === 'string') return cell.normalize('NFC').replace(/\r\n|[\r\n]/g, ' ');
@@ -34,7 +33,7 @@ export function plainText(cell: Cell, decimal: ',' | '.'): string {
   return decimal === '.' ? String(cell) : String(cell).replace('.', decimal);
 }
 
-/** Quotes are needed where a comma, a quote or the first character would mean something else. */
+/** Formats a cell, quoted if it has a comma, a quote or outer whitespace, or starts with a comment sign. */
 function cellText(cell: Cell, decimal: ',' | '.'): string {
   const text = plainText(cell, decimal);
   if (typeof cell !== 'string' && decimal === '.') return text;
@@ -42,8 +41,8 @@ function cellText(cell: Cell, decimal: ',' | '.'): string {
 }
 
 /**
- * A row without its line end. `decimals`: the decimal sign that the reader expects in each cell. A single empty cell
- * becomes two quotes, as an empty line would be no row.
+ * Formats a row, without a line end. `decimals`: the decimal separator that the reader expects in each cell. A single
+ * empty cell is written as "", because an empty line would be skipped.
  */
 export function lineText(cells: readonly Cell[], decimals: readonly (',' | '.')[] = []): string {
   const line = cells.map((cell, i) => cellText(cell, decimals[i] ?? '.')).join(',');

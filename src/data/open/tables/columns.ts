@@ -1,5 +1,5 @@
-// Columns of records with different sets of columns: databases leave out null values. A new column stands in front of the
-// one that follows it in its record:
+// Merges the columns of records whose keys differ, as when a database omits null values. A new column is inserted
+// before the column that follows it in its record:
 //
 //   {age, churned}, {age, income, churned}    →    age, income, churned
 import { SystemError } from '../../../base/errors.ts';
@@ -12,28 +12,28 @@ type Column = {
   readonly name: string;
   /** Some record has a cell in it. */
   filled: boolean;
-  /** Number of records that have this column, and of those that end with it. */
+  /** Number of records that have this column, and number of records that end with it. */
   records: number;
   ends: number;
-  /** The column behind this one. */
+  /** The columns form a doubly linked list. */
   next: Column | undefined;
   before: Column | undefined;
 };
 
-/** Largest number of columns of all records: a column for each key of a dictionary is no table. */
+/** Maximum number of distinct columns. With more, the keys are probably data, as in a dictionary. */
 const COLUMNS_MAX = 100_000;
-/** Another order in less than this share of the records is an exception. */
+/** Tolerance for picking the last column: a different order in less than this share of records is ignored. */
 const EXCEPTIONS = 0.1;
 
 export type Columns = {
   readonly names: readonly string[];
-  /** Another column that could be the last one as well: no record decides. */
+  /** Set if the last column is ambiguous: the other candidate. */
   readonly rival?: string;
-  /** The cells of a record in the places of their columns. */
+  /** Returns the cells of a record in column order. */
   row(fill: Fill): Cell[];
 };
 
-/** Leaves out a column that is null in all records where it is no object or list: `size` beside `size.width`. */
+/** Drops a column that only holds the nulls of a nested field: `size` next to `size.width`. */
 function plainOnes(all: readonly Column[]): readonly Column[] {
   if (all.every(({ filled }) => filled)) return all;
   const nested = new Set<string>();
@@ -48,7 +48,7 @@ function plainOnes(all: readonly Column[]): readonly Column[] {
 function arrange(all: readonly Column[]): Columns {
   const columns = plainOnes(all);
   const open = columns.filter(({ records, ends }) => records - ends < EXCEPTIONS * records);
-  // The column that most records end with; among equals the later one.
+  // Put last the column that most records end with; on a tie, the later one.
   const [last, rival] = (open.length > 0 ? open : columns)
     .toReversed()
     .sort((a, b) => b.ends - a.ends);
@@ -77,7 +77,7 @@ export function createColumns(path: string) {
   };
   const [first, end] = [columnOf(''), columnOf('')];
   [first.next, end.before] = [end, first];
-  /** Puts new columns of a record in front of those that follow them. */
+  /** Links each new column of a record into the list, before its successor in the record. */
   const place = (record: readonly Column[]) => {
     let next = end;
     for (const column of record.toReversed()) {
@@ -90,7 +90,7 @@ export function createColumns(path: string) {
     }
   };
   return {
-    /** Adds the columns of a record. @throws ERR_DATA for more than a table may have. */
+    /** Adds the columns of a record. @throws ERR_DATA for more than `COLUMNS_MAX` columns */
     see(fill: Fill): void {
       const record: Column[] = [];
       const before = known.size;

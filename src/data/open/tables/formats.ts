@@ -1,16 +1,16 @@
 // Number formats of a workbook: recognises dates and times.
 import { dateText, timeText } from './cells.ts';
 
-/** A time of day begins anew after a day, a duration goes on. */
+/** How a number is displayed. A time wraps around after 24 hours; a duration does not. */
 export type Shown = 'number' | 'date' | 'time' | 'duration';
 
 const DAY_MS = 86_400_000;
-/** Days from the first day of a workbook to 1970: most begin in 1900, some of macOS in 1904. */
+/** Days from a workbook's epoch to 1970. The epoch is usually 1900, but 1904 in some macOS files. */
 const EPOCH = { usual: 25_569, mac: 24_107 };
-/** Workbooks have a 29 February 1900; days before it are one less. */
+/** Serial number of 29 February 1900, which exists only in workbooks. Earlier dates need one day added. */
 const LEAP = 60;
 
-/** Formats that every spreadsheet knows by number; a file has all other formats as texts. */
+/** Built-in formats, identified by number. A file stores all other formats as pattern strings. */
 const isDate = (id: number) =>
   (id >= 14 && id <= 17) ||
   id === 22 ||
@@ -20,7 +20,7 @@ const isDate = (id: number) =>
 const isTime = (id: number) => (id >= 18 && id <= 21) || (id >= 32 && id <= 35);
 const isDuration = (id: number) => id >= 45 && id <= 47;
 
-/** Kind of value that a format of this number, or of this text, shows. */
+/** Classifies a number format by its pattern or, if it has none, by its built-in id. */
 export function shownBy(id: number, format: string | undefined): Shown {
   if (format === undefined) {
     if (isDate(id)) return 'date';
@@ -36,7 +36,7 @@ export function shownBy(id: number, format: string | undefined): Shown {
   return /m/i.test(signs) ? 'date' : 'number';
 }
 
-/** A number of days as the text of its date or time. */
+/** Formats a serial number of days as `shown`. `mac`: the epoch is 1904. */
 export function shownAs(shown: Shown, days: number, mac: boolean): string {
   if (shown === 'number') return String(days);
   if (shown === 'date') {

@@ -1,5 +1,5 @@
-// Converts an array of NumPy to an idx file: images, or the arrays that belong to them. Unsigned bytes stay bytes,
-// all other numbers become f32.
+// Converts a NumPy array of images, or of their labels, to an idx file. Unsigned bytes stay bytes; all other numbers
+// become f32.
 import type { Output } from '../output.ts';
 import { refuse } from '../refused.ts';
 import { countOf, type NumpyArray, type ArrayBytes } from './npy.ts';
@@ -7,12 +7,12 @@ import { countOf, type NumpyArray, type ArrayBytes } from './npy.ts';
 const [BYTES, FLOATS] = [8, 13];
 const BLOCK_VALUES = 1 << 18;
 /**
- * Most channels of an image. If the first size of an image is at most this, and the last one is larger, the channels
- * stand first, as in PyTorch.
+ * Maximum number of channels. An image is channels-first, as in PyTorch, if its first dimension is at most this and its
+ * last is larger.
  */
 const CHANNELS_MAX = 4;
 
-/** Values of some rows at a time. */
+/** Yields the values in blocks of whole rows. */
 function* blocksOf(path: string, array: NumpyArray, bytes: ArrayBytes, width: number) {
   const rows = Math.max(1, Math.floor(BLOCK_VALUES / width));
   const [count = 0] = array.shape;
@@ -43,7 +43,7 @@ function* blocksOf(path: string, array: NumpyArray, bytes: ArrayBytes, width: nu
   yield Float32Array.from(values);
 }
 
-/** For each value of a row with the channels last, its place in the row with the channels first. */
+/** The permutation from channels-first to channels-last: the source index of each output value. */
 function channelsLast([channels = 1, height = 1, width = 1]: readonly number[]): Int32Array {
   return Int32Array.from({ length: channels * height * width }, (_, i) => {
     return (i % channels) * height * width + Math.floor(i / channels);
@@ -63,7 +63,7 @@ export function writeIdx(output: Output, path: string, array: NumpyArray, bytes:
   const width = countOf(inner);
   const [channels = 0, height = 0, columns = 0] = inner;
   const turned = inner.length === 3 && channels <= CHANNELS_MAX && columns > CHANNELS_MAX;
-  // Labels may be a column.
+  // A column vector of labels becomes one-dimensional.
   const shape = turned
     ? [height, columns, channels]
     : inner.length === 1 && width === 1

@@ -1,4 +1,4 @@
-// Rows that stand within one JSON object, as answers of web services and pandas have them:
+// Finds the rows inside a single JSON object, as written by web APIs and pandas:
 //
 //   {"count": 2, "results": [{…}, {…}]}                 a list of records, at any name
 //   {"age": {"0": 34, "1": 51}, "city": {…}}            a column at each name: pandas, unless told otherwise
@@ -15,7 +15,7 @@ export type Inside = {
   readonly at?: string;
 };
 
-/** Depth of nested objects that are searched for a list. */
+/** Maximum nesting depth searched for a list. */
 const DEPTH = 4;
 
 const isFields = (value: unknown): value is Fields =>
@@ -26,7 +26,7 @@ const isRecords = (value: unknown): value is readonly object[] =>
   value.length > 0 &&
   value.every((item) => typeof item === 'object' && item !== null);
 
-/** Lists of records in an object: a nested list counts only if there is none at a higher level. */
+/** Finds the lists of records in an object, at the shallowest level that has any. */
 function listsIn(object: Fields): Inside[] {
   let level: (readonly [string, Fields])[] = [['', object]];
   for (let depth = 0; depth < DEPTH && level.length > 0; depth++) {
@@ -51,7 +51,7 @@ function isColumn(values: Fields): boolean {
 const areNumbers = (names: readonly string[]) =>
   names.every((name) => /^\d+$/.test(withoutMarks(name)));
 
-/** True if objects are columns with a cell at each row's name, and not rows. */
+/** True if the objects are columns keyed by row, rather than rows keyed by column. */
 function haveColumns(fields: readonly (readonly [string, Fields])[]): boolean {
   const rows = new Set(fields.flatMap(([, cells]) => Object.keys(cells)));
   if (areNumbers([...rows])) return true;
@@ -59,7 +59,7 @@ function haveColumns(fields: readonly (readonly [string, Fields])[]): boolean {
   return rows.size >= fields.length && fields.every(([, cells]) => isColumn(cells));
 }
 
-/** Columns by name as records. */
+/** Transposes named columns into records. */
 function fromColumns(columns: readonly (readonly [string, Fields])[]): object[] {
   const rows = new Map<string, Record<string, unknown>>();
   for (const [name, cells] of columns) {
@@ -72,7 +72,7 @@ function fromColumns(columns: readonly (readonly [string, Fields])[]): object[] 
   return [...rows.values()];
 }
 
-/** The rows in an object; `several` if any of several lists could be the rows, undefined if it is a record itself. */
+/** Finds the rows in an object. Returns 'several' if the list is ambiguous, undefined if the object is one record. */
 export function rowsInside(object: Fields): Inside | 'several' | undefined {
   const { columns, data } = object;
   if (Array.isArray(columns) && isRecords(data) && data.every(Array.isArray)) {

@@ -1,10 +1,10 @@
-// Text of JSON such that `JSON.parse` loses nothing of it: digits of long numbers, and the places of keys that
-// are numbers, which JavaScript puts first. A mark in front of these keys keeps them where they stand.
+// Preprocesses JSON text so that `JSON.parse` loses nothing. It would round long numbers, and move integer keys to the
+// front of their object. Such keys get a marker prefix, which preserves their order.
 
 /** A character that no key begins with. */
 const MARK = '\x7f';
 
-/** True if a numeric key stands behind one that is not: parsing would reorder them. */
+/** True if an integer key follows another kind of key, so that parsing would reorder them. */
 export function movesKeys(text: string): boolean {
   if (!/"\d+"\s*:/.test(text)) return false;
   const first = text.search(/"\d*[^\d"\\][^"\\]*"\s*:/);
@@ -14,10 +14,10 @@ export function movesKeys(text: string): boolean {
 export const withMarks = (text: string): string => text.replace(/"(?=\d+"\s*:)/g, `"${MARK}`);
 export const withoutMarks = (text: string): string => text.replaceAll(MARK, '');
 
-/** A name as a key that keeps its place. */
+/** Adds the marker to an integer key, so that it keeps its position. */
 export const markedKey = (name: string): string => (/^\d+$/.test(name) ? MARK + name : name);
 
-/** Numbers that JavaScript would round become texts; numbers that only Python writes become gaps. */
+/** Quotes integers that JavaScript would round, and replaces Python's NaN and Infinity by null. */
 export function readable(text: string): string {
   if (!/(?<![.\d])\d{16}|NaN|Infinity/.test(text)) return text;
   const tokens =
@@ -28,15 +28,15 @@ export function readable(text: string): string {
   });
 }
 
-/** Lines above JSON: comments, and the fence that sets code off in a text. */
+/** Lines that may precede the JSON: comments and Markdown code fences. */
 export const JSON_COMMENTS = /^(?:\s*(?:```\w*|#.*|\/\/.*)\r?\n)+/;
 
-/** True for records of JSON, one behind the other or in a list. Comments may stand above the records. */
+/** True for JSON records, concatenated or in an array. Comments may precede them. */
 export function looksJson(text: string): boolean {
   if (!/^\s*[[{`#/]/.test(text.slice(0, 100))) return false;
   const first = text.replace(JSON_COMMENTS, '').trimStart();
   if (/^(\{\s*["}]|\[\s*(\{\s*["}]|\[\s*(["\-\d]|null|true|false|NaN)))/.test(first)) return true;
-  // Lines that are lists.
+  // JSON lines whose records are arrays.
   const [line = ''] = first.split('\n', 1);
   if (!/^\[.*\]\s*$/.test(line)) return false;
   try {

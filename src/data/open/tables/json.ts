@@ -5,7 +5,7 @@ import { readPieces } from '../../parse/stream.ts';
 import { rewriteText } from '../rewrite.ts';
 import type { Opened, OpenTask } from '../../tasks.ts';
 
-/** The text in pieces. @throws TypeError where it is not UTF-8: only its beginning was looked at */
+/** Yields the text in pieces. @throws TypeError for invalid UTF-8: the probe has only checked the start */
 async function* textPieces({ place, control }: OpenTask): AsyncGenerator<string> {
   const decoder = new TextDecoder('utf-8', { fatal: true });
   for await (const piece of readPieces({ path: place, control })) {
@@ -13,9 +13,9 @@ async function* textPieces({ place, control }: OpenTask): AsyncGenerator<string>
   }
 }
 
-/** Text that is not UTF-8 throughout is written again as it is, and looked at anew. */
+/** Converts JSON to a table. A file that is not valid UTF-8 is only transcoded, and then probed again. */
 export async function openJson(task: OpenTask): Promise<Opened> {
-  // Words of a text stand side by side; items of a purchase may have blanks in them.
+  // Separator for lists of strings: a space for words, but ' | ' for purchased items, which may contain spaces.
   const between = task.purpose === 'ratings' ? ' | ' : ' ';
   try {
     const json = { path: task.path, pieces: () => textPieces(task), between };

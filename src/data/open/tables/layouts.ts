@@ -1,4 +1,4 @@
-// Rewrites a table through the layer of its layout (probe/layout.ts), with a line for each sample or each rating.
+// Rewrites a table with an unusual layout (probe/layout.ts), so that it has one line per sample or rating.
 import { SystemError } from '../../../base/errors.ts';
 import { assert } from '../../../base/assert.ts';
 import { splitCells } from '../../probe/cells.ts';
@@ -39,7 +39,7 @@ async function withLabels(
   return { layer, delimiter: String.fromCharCode(own.delimiter) };
 }
 
-/** A layer has functions, which do not pass between threads: the first lines are examined again. */
+/** Probes the file again to rebuild its layout, whose functions cannot be passed between threads. */
 function layoutOf({ probed }: OpenTask): Layout {
   const found = probed && examineFile(probed);
   assert(found !== undefined && 'format' in found && found.layout !== undefined, 'a layout stays');

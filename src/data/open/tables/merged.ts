@@ -1,4 +1,4 @@
-// Merged cells of a sheet. A file has their value only at the first place, but a spreadsheet shows it at all places.
+// Fills in the merged cells of a sheet. The file stores a value only in the first cell, but it applies to all.
 //
 //   Region   Sales ───────      Region   Sales Q1   Sales Q2
 //     │      Q1      Q2     →
@@ -6,13 +6,13 @@
 //     │      3       4          North    3          4
 import type { Row } from './sheet.ts';
 
-/** Rows and columns from the first to the last, rows from 1, columns from 0. */
+/** Inclusive ranges of rows (1-based) and columns (0-based). */
 export type Merge = {
   readonly rows: readonly [number, number];
   readonly columns: readonly [number, number];
 };
 
-/** Names in one or several rows, of which some are merged. */
+/** A header of one or more rows that contain merged cells. */
 export type Header = {
   readonly rows: readonly [number, number];
   /** Names by column. */
@@ -31,7 +31,7 @@ const isIn = ([first, last]: readonly [number, number], place: number) =>
   place >= first && place <= last;
 const isNumber = (text: string) => text.trim() !== '' && !Number.isNaN(Number(text));
 
-/** A text above the table or between its rows: the only one in its row, starting in the first column. */
+/** True for a title row, above or inside the table: it has a single cell, in the first column. */
 const isTitle = ({ cells }: Row, first: number) => cells.length === 1 && cells[0]?.[0] === first;
 
 /** Number of columns that a cell of a row spans. */
@@ -40,7 +40,7 @@ function widthAt({ merges, columns: [, last] }: Sheet, row: number, column: numb
   return Math.min(merge?.columns[1] ?? column, last) - column + 1;
 }
 
-/** True if each column below a wide cell has a name of its own, or shares it with its neighbours. */
+/** True if the cells of `next` cover all columns under a wide cell, and have distinct texts. */
 function areNamed(next: Row, [from, to]: Merge['columns'], sheet: Sheet): boolean {
   const cells = next.cells.filter(([column]) => isIn([from, to], column));
   const named = cells.reduce((sum, [column]) => sum + widthAt(sheet, next.number, column), 0);
@@ -48,7 +48,7 @@ function areNamed(next: Row, [from, to]: Merge['columns'], sheet: Sheet): boolea
   return texts.size === cells.length && named === Math.min(to, sheet.columns[1]) - from + 1;
 }
 
-/** True if the row `next` has names, too, below the wide cells of `row`. */
+/** True if `next` is another header row, under the wide cells of `row`. */
 function namesBelow(row: Row, next: Row, sheet: Sheet): boolean {
   const [first, last] = sheet.columns;
   const wide = sheet.merges.filter((merge) => isWide(merge) && merge.rows[0] === row.number);
@@ -63,14 +63,14 @@ function namesBelow(row: Row, next: Row, sheet: Sheet): boolean {
   const beside = Array.from({ length: last - first + 1 }, (_, i) => first + i).filter(
     (column) => !isUnder(column),
   );
-  // A row that leaves columns without a name has only some of the names. An index of numbers needs no name.
+  // If a column has no name yet, the header continues. A numeric index column needs no name.
   const isOpen = (column: number) => !above.has(column) && !isNumber(below.get(column) ?? '');
   if (beside.some((column) => isTall(column) || isOpen(column))) return true;
   const hasNumber = next.cells.some(([column, text]) => isUnder(column) && isNumber(text));
   return !beside.some((column) => below.has(column)) && !hasNumber;
 }
 
-/** Unique names of columns: texts above each other are joined, and equal names are numbered. */
+/** Builds unique column names: stacked header cells are joined, and duplicates are numbered. */
 function namesOf(rows: readonly Row[], sheet: Sheet): Map<number, string> {
   const parts = new Map<number, string[]>();
   for (const { number, cells } of rows) {
@@ -98,7 +98,7 @@ function namesOf(rows: readonly Row[], sheet: Sheet): Map<number, string> {
   );
 }
 
-/** The names of the columns, where wide cells stand above some of them. */
+/** Finds a header that has cells merged across columns; undefined if the first row after the titles has none. */
 export function headerOf(sheet: Sheet): Header | undefined {
   const { head, merges, columns } = sheet;
   const hasWide = ({ number }: Row) =>
@@ -112,7 +112,7 @@ export function headerOf(sheet: Sheet): Header | undefined {
     if (!hasWide(row) || next.number !== row.number + 1 || !namesBelow(row, next, sheet)) break;
     end += 1;
   }
-  // pandas has the names of its index in a row below the others.
+  // pandas writes the names of its index in an extra row under the header.
   const named = namesOf(head.slice(begin, end + 1), sheet);
   const next = head[end + 1];
   if (next?.cells.every(([column, text]) => !named.has(column) && !isNumber(text))) end += 1;
@@ -120,7 +120,7 @@ export function headerOf(sheet: Sheet): Header | undefined {
   return { rows: [first.number, rows.at(-1)?.number ?? first.number], names: namesOf(rows, sheet) };
 }
 
-/** Fills all places of merged cells with their value. Rows must be passed in their order. */
+/** Returns a function that copies each merged value to all cells of its range. Call it with the rows in order. */
 export function createFiller({ merges, columns: [first] }: Sheet): (row: Row) => Row {
   const waiting = [...merges].sort((a, b) => b.rows[0] - a.rows[0]);
   let open: { readonly merge: Merge; readonly text: string }[] = [];

@@ -1,4 +1,4 @@
-// Arrays of NumPy: a line of Python that describes them, then their cells.
+// Reads NumPy's .npy format: a header that is a Python literal, then the elements.
 import { refuse } from '../refused.ts';
 import { timeText, type Cell } from './cells.ts';
 import { upTo } from '../../lists.ts';
@@ -11,14 +11,14 @@ export type NumpyArray = {
   readonly shape: readonly number[];
   /** Names of a structured array's fields; empty for a plain array. */
   readonly names: readonly string[];
-  /** Place of the cells, row by row, if these are unsigned bytes or f32 in this machine's byte order. */
+  /** Offset of the data, if it can be used as is: row-major u8 or little-endian f32. */
   readonly raw?: { readonly at: number; readonly floats: boolean };
-  /** The rows: the cells of all dimensions but the first lie side by side. */
+  /** Yields the rows, with all dimensions after the first flattened. */
   rows(): Generator<readonly Cell[]>;
 };
 
 type Read = (bytes: DataView, at: number) => Cell;
-/** A gap of an aligned structure has no cell. */
+/** A field of an element. Alignment padding has no `read`. */
 type Field = { readonly name: string; readonly size: number; readonly read?: Read };
 
 function half(bits: number): number {
@@ -45,7 +45,7 @@ const numbers: Readonly<Record<string, (view: DataView, at: number, little: bool
 };
 
 const DAY_MS = 86_400_000;
-/** Milliseconds of the units that dates and durations count; months and years have no fixed length. */
+/** Milliseconds per time unit. Months and years are absent because they have no fixed length. */
 const units: Readonly<Record<string, number>> = {
   W: 7 * DAY_MS,
   D: DAY_MS,
@@ -106,7 +106,7 @@ const PREFIX = 6;
 /** Bytes that are read at once, or one row if it is longer. */
 const BLOCK_BYTES = 1 << 19;
 
-/** The line of Python, and where the cells begin. */
+/** The header text, and the offset of the data. */
 function headOf(bytes: ArrayBytes): { text: string; at: number } {
   const version = readWhole(bytes, PREFIX, 1)[0] ?? 1;
   const long = version > 1;
@@ -128,7 +128,7 @@ type Head = {
   readonly shape: readonly number[];
 };
 
-/** The line as JSON: Python has other quotes, brackets and commas. */
+/** Parses the header by translating the Python literal to JSON. */
 function parseHead(text: string): Head {
   const tokens =
     /'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"|,(?=\s*[)\]}])|[()]|(?<=\d)L|\b(?:True|False)\b/g;
@@ -144,11 +144,11 @@ function parseHead(text: string): Head {
 export const countOf = (shape: readonly number[]) =>
   shape.reduce((product, size) => product * size, 1);
 
-/** The cells of an element; undefined for an element that only Python can read. */
+/** Flattens an element type into fields. An unsupported field, such as a Python object, is undefined. */
 function fieldsOf(type: Type, name = ''): (Field | undefined)[] {
   if (typeof type === 'string') return [fieldOf(name, type)];
   return type.flatMap(([own, inner, shape]) => {
-    // A title may stand before the name.
+    // A field name may be a (title, name) pair.
     const field = typeof own === 'string' ? own : (own.at(-1) ?? '');
     const path = name === '' || field === '' ? field : `${name}.${field}`;
     if (shape === undefined) return fieldsOf(inner, path);
@@ -156,7 +156,7 @@ function fieldsOf(type: Type, name = ''): (Field | undefined)[] {
   });
 }
 
-/** Places of the cells of the first row, in elements, and the distance to the next row. */
+/** Offsets of the first row's cells, and the stride between rows, both in elements. */
 function layoutOf([rows = 0, ...rest]: readonly number[], byColumn: boolean) {
   const width = countOf(rest);
   if (!byColumn) return { step: width, places: upTo(width) };
@@ -210,7 +210,7 @@ export function readArray(path: string, bytes: ArrayBytes): NumpyArray {
         const count = Math.min(block, rows - first);
         const read = (place: number, length: number) =>
           viewOf(readWhole(bytes, start + (place + first * step) * size, length * size));
-        // Rows lie together, or the cells of a column do.
+        // Row-major data takes one read per block; column-major data takes one per column.
         const together = step > 1 || places.length === 1 ? read(0, count * step) : undefined;
         const columns = together === undefined ? places.map((place) => read(place, count)) : [];
         for (let row = 0; row < count; row++) {

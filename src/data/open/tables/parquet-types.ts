@@ -1,15 +1,15 @@
-// Facts in the schema of a Parquet file that the package does not apply: times of day and durations, which it
-// returns as they are stored, and the depth of nested values.
+// Handles what hyparquet leaves out of a Parquet schema: formats times of day and durations, which it returns as raw
+// numbers, and limits the nesting depth.
 import type { FileMetaData, SchemaElement, SchemaTree } from 'hyparquet';
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import { timeText } from './cells.ts';
 
-/** A value of a column as cells have it. */
+/** Converts a raw value of a column to its form in a cell. */
 export type Reader = (value: unknown) => unknown;
 
 const perMs = { MILLIS: 1, MICROS: 1e3, NANOS: 1e6 } as const;
-/** Units that data frames count durations in. */
+/** Ticks per millisecond of each unit that pandas uses for durations. */
 const perMsOf: Readonly<Record<string, number>> = { s: 1e-3, ms: 1, us: 1e3, ns: 1e6 };
 
 function timeOf({ converted_type, logical_type }: SchemaElement): number | undefined {
@@ -23,7 +23,7 @@ const inUnits =
   (value) =>
     timeText(Number(value) / units);
 
-/** Lists come as arrays, without the schema's levels for them, and maps as objects. */
+/** Extends a reader to nulls and lists. hyparquet returns lists as plain arrays, and maps as objects. */
 function within(reader: Reader): Reader {
   const read: Reader = (value) => {
     if (value === null || value === undefined) return null;
@@ -32,7 +32,7 @@ function within(reader: Reader): Reader {
   return read;
 }
 
-/** Reader of the values of a column; undefined if they are cells already. */
+/** The converter for a column's values; undefined if they need no conversion. */
 function readerOf({ element, children }: SchemaTree): Reader | undefined {
   const units = timeOf(element);
   if (units !== undefined) return within(inUnits(units));
@@ -41,7 +41,7 @@ function readerOf({ element, children }: SchemaTree): Reader | undefined {
   const { converted_type } = element;
   const [[, first] = []] = readers;
   if (converted_type === 'LIST') {
-    // A list has a level of its own, and mostly one for its items.
+    // In the schema, a list has a repeated group, usually with one more level for the item.
     const [item] = children[0]?.children ?? [];
     const single = children[0]?.children.length === 1 && item !== undefined;
     return single ? readerOf(item) : first;
@@ -65,7 +65,7 @@ function readerOf({ element, children }: SchemaTree): Reader | undefined {
   );
 }
 
-/** Columns of durations, by name, with their units: Parquet has no such type, pandas notes it beside the table. */
+/** Ticks per millisecond of each duration column. Parquet has no duration type; pandas records it in the metadata. */
 function durationsOf({ key_value_metadata }: FileMetaData): ReadonlyMap<string, number> {
   const note = key_value_metadata?.find(({ key }) => key === 'pandas')?.value ?? '{}';
   type Noted = { readonly field_name?: unknown; readonly numpy_type?: unknown };
@@ -94,7 +94,7 @@ export function readersOf(
   return readers;
 }
 
-/** The schema is a list: each element is followed by its children. @throws ERR_DATA for too many levels. */
+/** Checks the nesting depth. The schema lists its tree in preorder. @throws ERR_DATA for too many levels */
 export function assertShallow(path: string, { schema }: FileMetaData): void {
   const open: number[] = [];
   const names: string[] = [];

@@ -1,4 +1,4 @@
-// Parquet, a group of rows at a time.
+// Converts a Parquet file to a table, one row group at a time.
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import type { FileMetaData, SchemaTree } from 'hyparquet';
 import { withOutput } from '../output.ts';
@@ -22,7 +22,7 @@ const unpackers = {
     brotliDecompressSync(packed, { maxOutputLength }),
 };
 
-/** A file as the package reads it. */
+/** Adapts a file to the buffer interface of hyparquet. */
 const slicesOf = (file: Bytes) => ({
   byteLength: file.size,
   slice: (start: number, end = file.size) =>
@@ -56,7 +56,7 @@ async function* rowGroups({ file, metadata, names }: Table): AsyncGenerator<read
           void found.set(columnName, [...(found.get(columnName) ?? []), columnData]),
       });
     }
-    // Chunks are read as soon as they are ready, nested columns last.
+    // Restore the column order: chunks arrive as they become ready, nested columns last.
     yield names.flatMap((name) => {
       const pieces = found.get(name) ?? [];
       const [only] = pieces;
@@ -68,7 +68,7 @@ async function* rowGroups({ file, metadata, names }: Table): AsyncGenerator<read
   }
 }
 
-/** The index of a data frame, which pandas writes last: it is the first column of its CSV. */
+/** True for the index of a data frame. pandas stores it last; we move it first, as in a CSV from pandas. */
 const isIndex = (name: string) => /^__index_level_\d+__$/.test(name);
 
 /** True if the cells of a column are objects or lists. */

@@ -1,6 +1,5 @@
-// Reads records of JSON as the rows of a table. Records stand one behind the other, as in JSON lines, or in a list. A
-// record is an object with columns as keys, or a list of cells. This module needs neither files nor Node: web pages
-// use it, too.
+// Reads JSON records as the rows of a table. The records are concatenated, as in JSON lines, or in an array. A record
+// is an object keyed by column, or an array of cells. Uses no Node APIs, because web pages run it too.
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import { quoted, errorAt } from '../../parse/codes.ts';
@@ -11,15 +10,15 @@ import { rowsInside, type Inside } from './json-object.ts';
 import { JSON_COMMENTS, movesKeys, readable, withMarks, withoutMarks } from './json-text.ts';
 import { flatten, lastColumnNotes } from './rows.ts';
 
-/** A text of JSON. Each call of `pieces` starts at the beginning of the text: most texts are read twice. */
+/** A JSON source. Each call of `pieces` starts from the beginning, because the text is read more than once. */
 type JsonText = {
   readonly path: string;
   readonly pieces: () => AsyncIterable<string> | Iterable<string>;
-  /** Text between the items of a list, in its cell; a blank when absent. */
+  /** Separator for joining the items of a list into one cell; default: a space. */
   readonly between?: string | undefined;
 };
 
-/** Text of a record, and the line that it begins in. */
+/** The text of a record, and the line it starts on. */
 type Found = { readonly text: string; readonly line: number };
 
 function refuseRecord(path: string, { text, line }: Found): SystemError {
@@ -36,7 +35,7 @@ function refuseDepth(path: string, { text, line }: Found): SystemError {
   return errorAt(path, line + above.length, column, rule, found);
 }
 
-/** The place behind the quote that closes the string whose text begins at `at`; −1 if no quote closes it. */
+/** Index after the closing quote of the string whose content starts at `at`; −1 if it is unclosed. */
 function stringEnd(text: string, at: number): number {
   for (let end = text.indexOf('"', at); end >= 0; end = text.indexOf('"', end + 1)) {
     let slashes = 0;
@@ -52,11 +51,11 @@ const feeds = (text: string) => text.split('\n').length - 1;
 function createCutter(path: string) {
   let rest = '';
   let line = 1;
-  /** `listed`: the records stand in a list; `open`: this list has begun. */
+  /** `listed`: the records are in a top-level array. `open`: we are inside that array. */
   let listed: boolean | undefined;
   let open = false;
   const pass = (between: string) => {
-    // A fence closes below the records, too.
+    // Backticks are allowed for the closing Markdown code fence.
     if (!/^[\s,`]*$/.test(between)) throw refuseRecord(path, { text: between, line });
     line += feeds(between);
   };
@@ -109,7 +108,7 @@ function createCutter(path: string) {
   };
 }
 
-/** An object that is too long to be searched, or has several lists. */
+/** The error for a single object that is too long to search, or that has several lists of records. */
 function refuseList(path: string): SystemError {
   const python = 'in Python pandas.read_json("FILE").to_csv("data.csv", index=False)';
   const next = `write its rows: ${python}, or jq -c ".NAME[]" FILE > data.jsonl`;
@@ -137,7 +136,7 @@ function cellsOf(record: object, between?: string): Fill {
   };
 }
 
-/** The cells of a record whose keys have marks (json-text.ts). */
+/** Like `cellsOf`, but strips the markers that json-text.ts adds to integer keys. */
 function unmarkedCellsOf(record: object, between?: string): Fill {
   const fill = cellsOf(record, between);
   return (put) =>
@@ -160,11 +159,11 @@ async function insideOf(json: JsonText): Promise<Inside | undefined> {
   return inside;
 }
 
-/** @throws ERR_DATA for text that has no records. `names` are absent if the records are lists. */
+/** Reads the records. `names` is undefined if they are arrays. @throws ERR_DATA if there are no records */
 export async function readRecords(json: JsonText) {
   const { path, between } = json;
   const inside = await insideOf(json);
-  /** Records with their cells. `keepsPlaces`: keys that are numbers stay where they stand, which takes longer. */
+  /** Yields each record with its cells. `keepsPlaces`: preserve the order of integer keys, which is slower. */
   async function* records(keepsPlaces: boolean): AsyncGenerator<readonly [object, Fill]> {
     for (const record of inside?.records ?? []) yield [record, unmarkedCellsOf(record, between)];
     for await (const found of inside ? [] : textsOf(json)) {

@@ -15,8 +15,8 @@ function itemText(item: unknown): string {
 }
 
 /**
- * Passes the cells of a value to `put`. Objects and lists of numbers have a column for each member (`size.width`,
- * `x.0`); other lists are a text, with `between` between their items.
+ * Passes the cells of a value to `put`. An object or a list of numbers gets one column per member (`size.width`,
+ * `x.0`). Any other list becomes one text, joined with `between`.
  */
 export function flatten(
   name: string,
@@ -34,7 +34,7 @@ export function flatten(
     return;
   }
   const members = Object.entries(list);
-  // {"output": {"black": 1}}: examples of brain.js name their class so.
+  // brain.js examples give their class as {"output": {"black": 1}}.
   const [[only, share] = ['', 0], ...others] = members;
   if (name === 'output' && share === 1 && others.length === 0 && !Array.isArray(list)) {
     put(name, withoutMarks(only));
@@ -45,7 +45,7 @@ export function flatten(
   }
 }
 
-/** Doubt about the last column as the label, if the order of the records' columns is ambiguous. */
+/** Warns if the last column, the default label, is ambiguous because the records order their keys differently. */
 export function lastColumnNotes(path: string, { names, rival }: Columns): readonly Note[] {
   if (rival === undefined) return [];
   const [last, other] = [names.at(-1) ?? '', rival].map((name) => `"${name}"`);

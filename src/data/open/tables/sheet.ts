@@ -20,7 +20,7 @@ export type Row = {
   readonly cells: readonly (readonly [number, string])[];
 };
 
-/** AB12 is in column 27. */
+/** The 0-based column of a cell reference: AB12 gives 27. */
 function columnOf(reference: string): number {
   let column = 0;
   for (let i = 0; i < reference.length; i++) {
@@ -64,7 +64,7 @@ function textOf({ path, texts, styles, mac }: Book, cell: Cell): string {
   }
 }
 
-/** The cells from one corner to the other: B2:D2. */
+/** Parses a cell range such as B2:D2. */
 function mergeOf(reference: string): Merge {
   const [from = '', to = from] = reference.split(':');
   const rows = [from, to].map((corner) => Number(/\d+/.exec(corner)?.[0]));
@@ -74,7 +74,7 @@ function mergeOf(reference: string): Merge {
   };
 }
 
-/** Rows of a sheet that have a value. `merges` receives the merged cells, which the file names behind all rows. */
+/** Yields the non-empty rows of a sheet. Appends the merged ranges to `merges`; the file lists them after the rows. */
 export async function* rowsOf(
   sheet: AsyncIterable<Uint8Array>,
   book: Book,

@@ -1,4 +1,4 @@
-// A file of a workbook (xlsx): one of its sheets becomes a table.
+// Converts one sheet of an xlsx workbook to a table.
 import { SystemError } from '../../../base/errors.ts';
 import { withOutput } from '../output.ts';
 import { readEntry, type Zip } from '../packed/zip.ts';
@@ -33,7 +33,7 @@ export async function openWorkbook(task: OpenTask, zip: Zip): Promise<Opened> {
   await withOutput(task, async (output) => {
     let line = 1;
     for await (const { number, texts } of rows) {
-      // Each row becomes the line with its number.
+      // Pad with empty lines, so that line numbers equal the sheet's row numbers.
       output.text('\n'.repeat(Math.max(number - line, 0)));
       line = Math.max(number, line) + 1;
       output.row(texts);

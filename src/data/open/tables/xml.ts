@@ -1,4 +1,4 @@
-// The tags of XML, as the parts of a workbook have them, with the text behind each.
+// A minimal XML tokenizer for the parts of a workbook: yields each tag with the text that follows it.
 
 import { limits } from '../../../base/limits.ts';
 
@@ -19,7 +19,7 @@ export const entities: Readonly<Record<string, string>> = {
   apos: "'",
 };
 
-/** Escaped characters: `&amp;`, `&#10;`, and `_x000D_` of spreadsheets. */
+/** Decodes escapes: `&amp;`, `&#10;`, and the `_x000D_` form that spreadsheets use. */
 export function unescaped(text: string): string {
   const plain = text.includes('&')
     ? text.replace(
