@@ -1,4 +1,4 @@
-// Code that a host process loads while its first worker starts: the jobs, and the guardian's other side.
+// Code that a host process loads while its first worker starts: the jobs, and the host's end of the guardian protocol.
 import type { Worker as Thread } from 'node:worker_threads';
 import { serveGuardian } from '../src/launcher/host-process.ts';
 import { runJob } from '../src/jobs/run-job.ts';

@@ -1,6 +1,5 @@
-// Process entry of a host: runs one job for its parent process: the guardian (src/launcher/guardian.ts), the
-// launcher (src/launcher) or, on a host that ssh reaches, its relay. A first worker comes up while this thread
-// loads the rest, host-job.ts.
+// Process entry of a host. It runs one job for its parent: the guardian (src/launcher/guardian.ts), the launcher
+// (src/launcher) or, over ssh, the relay. The first worker starts while this thread loads the rest, host-job.ts.
 import { loadCompiled } from '../src/base/compiled.ts';
 import { stopSignals, warningSignals } from '../src/base/signals.ts';
 import type { StopSignal, WarningSignal } from '../src/base/signals.ts';
@@ -8,8 +7,8 @@ import { startThread } from '../src/supervisor/thread.ts';
 
 declare const PERPETUUM_PROGRAM: string;
 
-// The terminal sends Ctrl-C to the whole process group, and a closed terminal or a service manager
-// does the same. When to stop, and with which exit code, is decided by the guardian alone.
+// Signals are ignored: only the guardian decides when to stop, and with which exit code. Ctrl-C, a closed terminal and
+// a service manager all signal the whole process group.
 const names = [...Object.keys(stopSignals), ...warningSignals] as (StopSignal | WarningSignal)[];
 for (const name of names) process.on(name, () => undefined);
 

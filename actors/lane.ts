@@ -1,5 +1,5 @@
-// Process entry of a lane of perpetuum report: carries out its runs that are not timed, one after the other, without
-// the time that a process and its threads take to start.
+// Process entry of a lane of `perpetuum report`. A lane executes untimed runs one after the other, which saves starting
+// a process and its threads for each.
 import { loadCompiled } from '../src/base/compiled.ts';
 
 declare const PERPETUUM_PROGRAM: string;

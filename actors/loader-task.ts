@@ -1,4 +1,4 @@
-// Code of a loader thread of the piscina pool: claims its scratch, then answers tasks until the pool ends.
+// Code of a loader thread in the piscina pool: claims its scratch memory, then runs tasks until the pool closes.
 //   main   task (src/data/tasks.ts)  ------>  runLoaderTask  ------>  result
 import { workerData } from 'node:worker_threads';
 import { openLoader, type LoaderData, type LoaderThread } from '../src/data/parse/thread.ts';

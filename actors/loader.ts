@@ -1,4 +1,4 @@
-// Thread entry of the piscina pool of loaders. Its code lies beside the code of the actors.
+// Thread entry of the piscina pool of loaders. Their code is bundled with the actors' code, in threads.cjs.
 import { cachedDataVersionTag } from 'node:v8';
 import { loadCompiled } from '../src/base/compiled.ts';
 import type { LoaderResult, LoaderTask } from '../src/data/tasks.ts';

@@ -1,4 +1,4 @@
-// Process entry on a host that ssh reaches: the bootstrap imports it once the package is there.
+// Process entry on a host reached over ssh. The bootstrap imports it once the package has arrived.
 import { serveRelay } from '../src/launcher/remote/relay.ts';
 import type { RelayBoot } from '../src/launcher/remote/protocol.ts';
 

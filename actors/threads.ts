@@ -1,4 +1,4 @@
-// The code of all threads: workers start most often, so theirs is in the first file.
+// The code of all threads. Workers start most often, so only their code is imported statically.
 import type { ServeThread } from '../src/supervisor/actor-entry.ts';
 import type { Role } from '../src/supervisor/thread.ts';
 import { serve as serveWorker } from './worker.ts';

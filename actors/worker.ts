@@ -1,4 +1,4 @@
-// Thread code of the worker actor. The loop is in src/runtime; between runs it does the tasks of loaders.
+// Thread code of the worker actor. The loop is in src/runtime. Between runs a worker also runs loader tasks.
 import { loaderOn, type LoaderThread } from '../src/data/parse/thread.ts';
 import { runLoaderTask } from '../src/data/parse/run.ts';
 import type { LoaderTask } from '../src/data/tasks.ts';

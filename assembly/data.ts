@@ -1,9 +1,9 @@
 // The row directory has 16 bytes for each row, so that rows of any storage can be visited in any order.
 //
-//   dense  { place of the row, 0, 0, target }          csr  { indices, values, nonzeros, target }
+//   dense  { address of the row, 0, 0, target }          csr  { indices, values, nonzeros, target }
 //
-// `openRow` turns a row of any storage into (column, value) pairs without zeros. So the kernels of the models read one
-// form alone, and a row of pixels takes a fifth of the time if four fifths of its pixels are 0.
+// `openRow` turns a row of any storage into (column, value) pairs without zeros. So the models' kernels handle only one
+// format, and a row of pixels takes a fifth of the time if four fifths of its pixels are 0.
 
 import { high64, hsum64, low64 } from './simd';
 
@@ -61,7 +61,7 @@ export function directory_shuffle(count: i32, seed: u32, directory: usize, weigh
   return state;
 }
 
-/** Adds the weight of each row (f64; 0: 1) to out[target], f64. */
+/** Adds each row's weight to out[target], both f64. If `weights` is 0, every row counts 1. */
 export function directory_weigh(count: i32, directory: usize, weights: usize, out: usize): void {
   for (let i: usize = 0; i < <usize>count; i++) {
     const cell = out + (<usize>load<i32>(directory + (i << 4), 12) << 3);
@@ -76,7 +76,7 @@ export function directory_count(count: i32, wanted: i32, directory: usize): i32 
   return found;
 }
 
-/** Shuffle masks that move any choice of four lanes to the front. −1 is an empty lane. */
+/** Shuffle masks that move any subset of four lanes to the front. −1 is an empty lane. */
 const FRONT: usize = memory.data<i32>([
   -1, -1, -1, -1,
   0x03020100, -1, -1, -1,
@@ -149,8 +149,8 @@ export function unpackDense(
 }
 
 /**
- * Opens the row of a directory entry and returns its number of pairs. `rowColumns` and `rowValues` have their places.
- * A dense row is unpacked into `pairs`, which needs 2 (d + 16) · 4 bytes.
+ * Opens the row of a directory entry and returns its number of pairs. `rowColumns` and `rowValues` return their
+ * addresses. A dense row is unpacked into `pairs`, which needs 2 (d + 16) · 4 bytes.
  */
 // @ts-ignore: decorator
 @inline
@@ -191,8 +191,8 @@ export function valuesAt(storage: i32, x: usize, j: usize): v128 {
 const LOOK: i32 = 8;
 
 /**
- * True if multiplying the rows as matrices, with n columns, is faster than going through their pairs. That holds for
- * floats, and for pixels that are mostly nonzero, as in photographs, but not for drawings.
+ * True if a dense matrix product with n columns is faster than looping over the rows' (column, value) pairs. That holds
+ * for floats and for mostly nonzero pixels, as in photographs, but not for drawings.
  */
 export function isDense(storage: i32, count: i32, directory: usize, d: i32, n: i32): bool {
   if (storage != STORAGE_U8) return storage == STORAGE_F32;
@@ -218,7 +218,7 @@ export function addRow(n: i32, columns: usize, values: usize, c: f64, sums: usiz
   store<f64>(number, load<f64>(number) + c);
 }
 
-/** Writes a row to `to`, as d f32. In this file `work` has 2 (d + 16) · 4 bytes. */
+/** Writes a row to `to`, as d f32. Here and below, `work` needs 2 (d + 16) · 4 bytes. */
 export function row_dense(storage: i32, entry: usize, d: i32, scale: f32, to: usize, work: usize): void {
   const n = openRow(storage, entry, d, scale, work);
   const columns = rowColumns(storage, entry, work), values = rowValues(storage, entry, d, work);

@@ -2,18 +2,16 @@
 import { madd } from './simd';
 
 /**
- * e^x for four f32 lanes; x is clamped to [−87, 88]. It is 2^n · e^r with |r| ≤ ln 2 / 2. For e^r there is a
- * polynomial of degree 6: of those with the value and the slope of e^r at 0, it has the least relative error (3e-9;
- * Taylor's has 1.7e-7). The relative error of the result is below 1.2e-7, nearly all of it from rounding. exp4(0) =
- * 1.
+ * e^x for four f32 lanes; x is clamped to [−87, 88]. Computed as 2^n · e^r with |r| ≤ ln 2 / 2. e^r is a minimax
+ * polynomial of degree 6 with exact value and slope at 0 (relative error 3e-9; Taylor's is 1.7e-7). The relative error
+ * of the result is below 1.2e-7, nearly all from rounding. exp4(0) = 1.
  */
 // @ts-ignore: decorator
 @inline
 export function exp4(x: v128): v128 {
   // pmin and pmax are one instruction each, where min and max take eight on x86. NaN stays NaN.
   x = f32x4.pmin(f32x4.pmax(x, f32x4.splat(-87)), f32x4.splat(88));
-  // A float of the size of 1.5 · 2²³ has no fraction bits. So the sum is rounded to an integer, whose lowest bits are
-  // n.
+  // Floats near 1.5 · 2²³ have no fraction bits, so adding it rounds to an integer. The sum's lowest bits are n.
   const whole = f32x4.splat(12582912);
   const sum = f32x4.add(f32x4.mul(x, f32x4.splat(1.4426950408889634)), whole);
   const n = f32x4.sub(sum, whole);
@@ -118,7 +116,7 @@ const EXP64: usize = memory.data<f64>([
   1.0 / 6, 0.5, 1,
 ]);
 
-/** Constant number i in both lanes. V8 would build a constant vector anew at each use, by three instructions. */
+/** Loads constant i into both lanes. V8 would rebuild a constant vector at each use, with three instructions. */
 @inline
 function exp64Constant(i: usize): v128 {
   return v128.load64_splat(EXP64 + (i << 3));
@@ -172,8 +170,8 @@ export function mix(seed: u32, i: u32): u32 {
 }
 
 /**
- * A random number from a seed and an index, with a distribution near to the normal one: multiplied by √3, it has the
- * variance 1. The sum of four uniform numbers has the variance 4/12.
+ * A roughly normal random number from a seed and an index: the centred sum of four uniform numbers. Its variance is
+ * 4/12; multiply by √3 for variance 1.
  */
 // @ts-ignore: decorator
 @inline
@@ -182,12 +180,12 @@ export function bell(seed: u32, index: u32): f32 {
   return (<f32>(h & 0xffff) + <f32>(h >> 16) + <f32>(g & 0xffff) + <f32>(g >> 16)) / 65536 - 2;
 }
 
-/** 2^32, above all values of `mix`. */
+/** 2^32, the exclusive upper bound of `mix`. */
 export const ALL_MIXED: f64 = 4294967296;
 
 /**
- * True if a training holds the row out. If `held` is below 2^32, these are the rows whose `mix` of (seed, row) is
- * below `held`; else all rows from number held − 2^32 on. src/models/contract/held-out.ts has the same rule.
+ * True if the row is held out from training. If held < 2^32, a row is held out when mix(seed, row) < held. Otherwise
+ * all rows from index held − 2^32 on are held out. src/models/contract/held-out.ts has the same rule.
  */
 // @ts-ignore: decorator
 @inline

@@ -1,5 +1,5 @@
-// Random numbers for kernels: SplitMix64 (Steele, Lea and Flood 2014). Its state is a counter, so a stream can begin
-// at any number. `random` is the place of the state, a u64.
+// Random numbers for kernels: SplitMix64 (Steele, Lea and Flood 2014). Its state is a counter, so a stream can start at
+// any position. `random` is the address of the state, a u64.
 import { log64 } from './math';
 
 /** Returns the random number of a state: uniform in [0, 1), with 53 bits. */

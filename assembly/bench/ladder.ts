@@ -1,5 +1,5 @@
-// Not part of the kernel module. The functions lead from a plain loop to f32_dot, with one change each, so that `npm
-// run bench` shows the gain of each change. exp_all applies exp4 to an array, so that it can be timed by itself.
+// Not part of the kernel module. The functions go from a plain loop to f32_dot, one optimization at a time, so that
+// `npm run bench` shows the gain of each. exp_all applies exp4 to an array, to time it in isolation.
 import { exp4 } from '../math';
 import { hsum, madd } from '../simd';
 

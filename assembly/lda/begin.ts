@@ -9,9 +9,8 @@ import { fraction } from '../random';
 import { ALPHA, COUNTS, K, ROW_BYTES, STARTS, TABLE, TOPICS, TOTALS, VBETA, WORDS } from '../medlda/plan';
 
 /**
- * Writes the rows of words [first, last) for the sampler, with the model's counts added. The row of word w begins at
- * entry rows[w] + starts[w] of outEntries, so that both kinds of counts have room. marks: K × i32, 0 before and
- * after.
+ * Copies the rows of words [first, last) for the sampler, with the model's counts added. The row of word w begins at
+ * entry rows[w] + starts[w] of outEntries, so that both sets of counts fit. marks: K × i32, zero on entry and return.
  */
 export function lda_lend(
   first: i32, last: i32, starts: usize, topics: usize, counts: usize, rows: usize, lengths: usize,
@@ -72,9 +71,8 @@ export function lda_take_back(
 }
 
 /**
- * Draws the first topics, by the model, for tokens of words [low, high) in documents [first, last). The plan is
- * medlda's. If the model does not know a word, the topic is uniformly random. known: K × i32, m_k. Returns the number
- * of tokens.
+ * Draws initial topics from the model for tokens of words [low, high) in documents [first, last). A word unknown to the
+ * model gets a uniformly random topic. plan: see medlda/plan.ts. known: m_k, K × i32. Returns the number of tokens.
  */
 export function medlda_begin(
   first: i32, last: i32, low: i32, high: i32, stateLow: i32, stateHigh: i32, plan: usize,

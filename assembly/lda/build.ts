@@ -21,7 +21,7 @@ export function lda_count(
   }
 }
 
-/** Returns the bytes of the documents of rows [first, last), or −1 if a document has `most` tokens or more. */
+/** Returns the size in bytes of documents [first, last), or −1 if a document has `most` tokens or more. */
 export function lda_document_bytes(
   first: i32, last: i32, k: i32, most: i32, rowStart: usize, count: usize,
 ): i32 {
@@ -35,8 +35,8 @@ export function lda_document_bytes(
 }
 
 /**
- * Writes documents without topics, from byte `place` of a part's documents on. Writes their tokens to the places in
- * `cursors` (V × i32), which move on. Returns the place after the last document.
+ * Writes documents with no topics yet, starting at byte offset `place` of `documents`. Each token goes to the position
+ * that `cursors` (V × i32) holds for its word, and that cursor advances. Returns the offset after the last document.
  */
 export function lda_place(
   first: i32, last: i32, k: i32, place: i32, rowStart: usize, index: usize, count: usize,
@@ -64,7 +64,7 @@ export function lda_place(
   return place;
 }
 
-/** Like lda_document_bytes, for documents with cells. */
+/** Like lda_document_bytes, for the `mh` layout. */
 export function lda_mh_bytes(
   first: i32, last: i32, k: i32, most: i32, rowStart: usize, count: usize,
 ): i32 {
@@ -77,7 +77,7 @@ export function lda_mh_bytes(
   return bytes;
 }
 
-/** Like lda_place, for documents with cells. */
+/** Like lda_place, for the `mh` layout. */
 export function lda_mh_place(
   first: i32, last: i32, k: i32, place: i32, rowStart: usize, index: usize, count: usize,
   cursors: usize, documents: usize, places: usize,
@@ -109,8 +109,8 @@ export function lda_mh_place(
 }
 
 /**
- * Cuts the words into G blocks with about the same number of tokens. Writes two lists of G + 1 numbers to `blocks`, one
- * behind the other: the first word of each block b, and the number of entries that lda_rows gives to all blocks before b.
+ * Splits the words into G blocks with about the same number of tokens. Writes two consecutive arrays of G + 1 numbers
+ * to `blocks`: each block's first word, and the index of its first entry in the layout of lda_rows.
  */
 export function lda_blocks(v: i32, k: i32, g: i32, counts: usize, blocks: usize): void {
   let total: i64 = 0;
@@ -148,8 +148,8 @@ export function lda_rows(v: i32, k: i32, counts: usize, rows: usize, lengths: us
 }
 
 /**
- * `counts` (V × i32) has the number of tokens of each word. It is replaced by the place of each word's first token,
- * which `starts` (V + 1) gets as well. Returns the number of all tokens.
+ * Replaces each word's token count in `counts` (V × i32) with the index of its first token, and copies these indices to
+ * `starts` (V + 1). Returns the total number of tokens.
  */
 export function lda_starts(v: i32, counts: usize, starts: usize): i32 {
   let place = 0;
@@ -164,9 +164,8 @@ export function lda_starts(v: i32, counts: usize, starts: usize): i32 {
 }
 
 /**
- * `counts` (V × i32) has the number of tokens of each word. It is replaced by the place of each word's first token.
- * `starts` gets the words that occur, each with this place, in the layout of sample.ts. Returns the number of words
- * that occur.
+ * Replaces each word's token count in `counts` (V × i32) with the index of its first token. Writes (word, index) to
+ * `starts` for each word that occurs, in the layout of sample.ts. Returns the number of such words.
  */
 export function lda_list(v: i32, counts: usize, starts: usize): i32 {
   let place = 0, listed = 0;

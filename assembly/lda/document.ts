@@ -5,7 +5,7 @@
 //
 //     entry  u32   n_dk << bits | k; empty: n = 0 and k = K
 //     cell   u32   i << bits | k: token i of the document and its topic; K: the token has no topic yet
-//     T            −1; in the first pass, whose entries are a list, the number of topics
+//     T            in `mh`: the number of topics during the first pass, while entries are a list; then −1
 //
 // Cells and entries are padded to multiples of 16 bytes. The entries of `mh` are a hash table with buckets of 4
 // entries. Topic k belongs in bucket k × scale / 2^32. If this bucket was full when the topic was added, the topic is
@@ -17,7 +17,7 @@
 @inline
 export const HEAD: i32 = 16;
 
-/** The scale with which each topic has an entry of its own. */
+/** The scale at which every topic has its own entry, without collisions. */
 // @ts-ignore: decorator
 @inline
 const DIRECT: u32 = 1 << 30;
@@ -65,7 +65,7 @@ export function entriesOf(document: usize, k: i32): i32 {
   return n < 0 ? bucketsOf(~n, k) << 2 : load<i32>(document);
 }
 
-/** Place of the first entry. */
+/** Address of the first entry. */
 // @ts-ignore: decorator
 @inline
 export function entriesAt(document: usize): usize {
@@ -74,7 +74,7 @@ export function entriesAt(document: usize): usize {
   return document + <usize>head;
 }
 
-/** Place of the document after this one. */
+/** Address of the next document. */
 // @ts-ignore: decorator
 @inline
 export function nextDocument(document: usize, k: i32): usize {
@@ -83,7 +83,7 @@ export function nextDocument(document: usize, k: i32): usize {
   return document + <usize>bytes;
 }
 
-/** Bytes of a document of n tokens with cells. */
+/** Bytes of a document of n tokens in the `mh` layout. */
 // @ts-ignore: decorator
 @inline
 export function mhBytes(n: i32, k: i32): i32 {
@@ -96,7 +96,7 @@ function homeOf(topic: i32, scale: u32): i32 {
   return <i32>((<u64>topic * <u64>scale) >>> 32);
 }
 
-/** Place of the entry of a topic, or of the empty entry that the topic would get. `empty` is the number of topics. */
+/** Address of a topic's entry, or of the empty entry where it would be inserted. `empty` is K. */
 // @ts-ignore: decorator
 @inline
 export function slotOf(topic: i32, scale: u32, buckets: i32, mask: i32, empty: i32, entries: usize): usize {

@@ -1,6 +1,6 @@
-// The first pass of the sampler with proposals (proposals.ts). Every token gets its topic from the exact conditional,
-// given the counts of the tokens before it. Proposals would need hundreds of rounds for each token to start as well:
-// at first counts are low, and few topics occur both with the word and in the document.
+// The first pass of the Metropolis-Hastings sampler (proposals.ts). Every token gets its topic from the exact
+// conditional, given the counts of the tokens before it. Proposals would need hundreds of rounds per token for an
+// equally good start: early counts are low, and few topics occur both with the word and in the document.
 //
 //   p(z = k) ∝ n_dk q_k + α_k q_k        q_k = (n_wk + β) / (n_k + Vβ)
 //
@@ -39,10 +39,7 @@ export function settle(document: usize, k: i32, mask: i32, room: usize): void {
   store<i32>(document, -1);
 }
 
-/**
- * Draws the topic of a token, in a document with n topics. Returns the place of the topic's entry, too: place << 32 |
- * topic.
- */
+/** Draws a token's topic in a document with n topics. Returns (index of the topic's entry) << 32 | topic. */
 // @ts-ignore: decorator
 @inline
 function draw(

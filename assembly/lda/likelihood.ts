@@ -15,7 +15,7 @@ import { entriesAt, entriesOf, lengthOf, nextDocument } from './document';
 const SHORT: i32 = 8;
 
 /**
- * lnΓ(x) for x > 0: Stirling's series from 8 on; smaller x are first raised by the recurrence. The absolute error is
+ * lnΓ(x) for x > 0, by Stirling's series. An x below 8 is first shifted up by the recurrence. The absolute error is
  * below 1e-13·(1 + |lnΓ|).
  */
 // @ts-ignore: decorator
@@ -31,10 +31,7 @@ function logGamma(x: f64): f64 {
   return (x - 0.5) * log64(x) - x + 0.91893853320467274178 + series - log64(product);
 }
 
-/**
- * ψ(x), the derivative of lnΓ(x), for x > 0: the asymptotic series from 8 on; smaller x are first raised by the
- * recurrence.
- */
+/** Digamma ψ(x) for x > 0, by the asymptotic series. An x below 8 is first shifted up by the recurrence. */
 // @ts-ignore: decorator
 @inline
 function digamma(x: f64): f64 {
@@ -69,9 +66,9 @@ function slope(a: f64, n: i32): f64 {
 }
 
 /**
- * Goes over `count` documents from `documents` on. Adds their terms of log p to the first f64 at `sums`, their number
- * of entries to the second, and n_dk to `totals` (K × i32). alpha: K × f64. Returns 1 if the topic counts of a
- * document do not add up to its number of tokens.
+ * For `count` documents starting at `documents`: adds their terms of log p to sums[0] and their number of entries to
+ * sums[1] (f64), and n_dk to `totals` (K × i32). alpha: K × f64. Returns 1 if a document's topic counts do not add up
+ * to its number of tokens.
  */
 export function lda_documents(
   count: i32, k: i32, bits: i32, alphaSum: f64, documents: usize, alpha: usize, totals: usize, sums: usize,
@@ -101,9 +98,8 @@ export function lda_documents(
 }
 
 /**
- * Goes over words [first, last). Adds Σ_k lnΓ(n_kw + β) − lnΓ(β) to the first f64 at `sums`, the number of entries to
- * the second, and n_kw to `totals` (K × i32). Returns 1 if the topic counts of a word do not add up to its
- * occurrences in `counts` (V × i32).
+ * For words [first, last): adds Σ_k lnΓ(n_kw + β) − lnΓ(β) to sums[0] and the number of entries to sums[1] (f64), and
+ * n_kw to `totals` (K × i32). Returns 1 if a word's topic counts do not add up to its count in `counts` (V × i32).
  */
 export function lda_words(
   first: i32, last: i32, beta: f64, counts: usize, rows: usize, lengths: usize, entries: usize,
@@ -191,10 +187,7 @@ export function lda_total_slopes(k: i32, vBeta: f64, totals: usize): f64 {
   return sum;
 }
 
-/**
- * One step of the fixed point: α_k ← α_k slopes_k / slopes_K, at least `least`. Writes α in f64 and in f32; returns Σ
- * α.
- */
+/** One fixed-point step: α_k ← max(least, α_k slopes_k / slopes_K). Writes α in f64 and in f32. Returns Σ α. */
 export function lda_alpha(k: i32, least: f64, slopes: usize, alpha: usize, alpha32: usize): f64 {
   const all = load<f64>(slopes + (<usize>k << 3));
   let sum: f64 = 0;
@@ -243,8 +236,8 @@ export function lda_lost(k: i32, g: i32, totals: usize, parts: usize): i32 {
 }
 
 /**
- * Writes documents as three arrays: starts[d] is the place of the document's first entry, from `place` on; `topics`
- * and `counts` have the topic and n_dk of each entry. Returns the place after the last entry.
+ * Exports documents as sparse rows, starting at entry `place`. starts[d] is the index of document d's first entry;
+ * `topics` and `counts` hold each entry's topic and n_dk. Returns the index after the last entry.
  */
 export function lda_export_documents(
   count: i32, k: i32, bits: i32, place: i32, documents: usize, starts: usize, topics: usize, counts: usize,
@@ -265,10 +258,7 @@ export function lda_export_documents(
   return place;
 }
 
-/**
- * Writes `count` words as the same three arrays; `starts` has count + 1 numbers. Returns the place after the last
- * entry.
- */
+/** Like lda_export_documents, for `count` words. `starts` gets count + 1 numbers. */
 export function lda_export_words(
   count: i32, place: i32, rows: usize, lengths: usize, entries: usize, starts: usize, topics: usize,
   counts: usize,

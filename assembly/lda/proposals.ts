@@ -19,10 +19,10 @@
 // To draw from n_dk, the sampler takes the topic of a random other token of the document. The first pass is in
 // first.ts.
 //
-//   documents   with cells: document.ts describes them
-//   tokens      of a part of the documents, sorted by word: the place of each token's cell, i32, in bytes
-//               from the part's `documents`
-//   row, plan   those of the exact sampler (sample.ts), with some more words in the plan
+//   documents   in the `mh` layout of document.ts
+//   tokens      of one part of the documents, sorted by word: the byte offset (i32) of each token's cell
+//               in the part's `documents`
+//   row, plan   as in the exact sampler (sample.ts); the plan has some more fields
 import { fraction } from '../random';
 import { open, settle, unopened } from './first';
 import { HEAD, bucketsOf, cellBytes, release, slotOf } from './document';
@@ -35,7 +35,7 @@ const K = 0, BITS = 4, PLACES = 8, STARTS = 16, ROWS = 20, LENGTHS = 24, ENTRIES
   EVEN = 96, STEPS = 100, OWN = 104, ENDS = 108, KINDS = 112, GUIDE = 116, ALPHA_ENDS = 120,
   ALPHA_GUIDE = 124;
 
-/** Largest number of tokens in a visit of a word, as they lie in scratch memory. */
+/** Most tokens handled in one visit of a word: they must fit into scratch memory. */
 // @ts-ignore: decorator
 @inline
 const VISIT: i32 = 16384;
@@ -45,8 +45,8 @@ const VISIT: i32 = 16384;
 const NEXT: u64 = 0x9e3779b97f4a7c15;
 
 /**
- * Computes Σα. If α differs by topic, it also writes the running sums of α, with a guide to them: for each b, the
- * first topic whose running sum is beyond b / K of Σα.
+ * Computes Σα and its prefix sums. If α differs by topic, it also writes a guide table: for each b, the first topic
+ * whose prefix sum exceeds Σα · b / K.
  */
 export function lda_mh_begin(plan: usize): void {
   const k = load<i32>(plan, K), alpha = load<usize>(plan, ALPHA);
@@ -81,8 +81,8 @@ function topicByAlpha(x: f64, k: i32, sum: f64, even: bool, ends: usize, guide: 
 }
 
 /**
- * Makes the table of the word's tokens in other parts. `counts` has their topics: those of the word's row, less those
- * of this part's tokens. Writes their running sums and topics to `ends` and `kinds`; returns the number of topics.
+ * Builds the sampling table for the word's tokens in other parts. `counts` holds the word's topic counts without this
+ * part's tokens. Writes prefix sums to `ends` and topics to `kinds`; returns the number of topics.
  */
 // @ts-ignore: decorator
 @inline
@@ -100,9 +100,9 @@ function tabulate(listed: i32, row: usize, counts: usize, ends: usize, kinds: us
 }
 
 /**
- * One pass over the tokens of the listed words [first, last) of a part of the documents, with STEPS of each proposal
- * for each token. The random numbers are those from `state` on in a stream. Returns the number of tokens whose topic
- * changed, or −1 if the sum of a word's counts is wrong.
+ * One pass over the tokens of the listed words [first, last) in one part of the documents. Each token gets STEPS
+ * proposals of each kind. `state` starts the random stream. Returns the number of tokens whose topic changed, or −1 if
+ * the sum of a word's counts is wrong.
  */
 export function lda_mh_sample(first: i32, last: i32, stateLow: i32, stateHigh: i32, plan: usize): i32 {
   const k = load<i32>(plan, K), bits = load<i32>(plan, BITS), starts = load<usize>(plan, STARTS);

@@ -3,22 +3,22 @@
 //   p(z = k) ∝ (n_dk + α_k) q_k        q_k = (n_wk + β) / (n_k + Vβ)        without the token itself
 //            = n_dk q_k  +  α_k q_k
 //
-// The first term is summed over the topics of the document. The second term is kept as sums over 32 and over 1,024
-// topics. So a token changes three numbers, and a draw looks at 32 + 32 and K / 1,024 numbers (an F+ tree, Yu et al.
-// 2015, with wide nodes). For topics without the word, q is the same for all words. A word changes q at its own
-// topics, and restores it afterwards.
+// The first term is summed over the topics of the document. The second is kept as partial sums over 32 and over 1,024
+// topics (an F+ tree with wide nodes, Yu et al. 2015). So an update writes three numbers, and a draw reads at most 32 +
+// 32 + K / 1,024. Where n_wk = 0, q does not depend on the word. So each word changes q only at its own topics, and
+// restores it afterwards.
 //
 // A draw first considers the token's own topic, weighted by the document's other tokens with that topic. Most tokens
 // of a trained corpus keep their topic, and need nothing else.
 //
 //   tokens  of a part of the documents, sorted by word
-//           place i32   the document: where its topics lie, in bytes from the part's `documents`
+//           place i32   byte offset of the token's document in the part's `documents`
 //           topic i32   z; −1: none yet
-//   starts              { word, place of its first token } i32, for each word that occurs; then { V, tokens }
+//   starts              { word, index of its first token } i32, for each word that occurs; then { V, tokens }
 //   document            [ T | N_d | entry … ]  entry u32 = n_dk << bits | k, T of them in any order, then
 //                       empty ones up to a multiple of 4, with n = 0 and k = K
 //   word    row         [ k i32 | n_wk i32 ] …, `lengths[w]` of them from entry `rows[w]` on
-//   plan    i32 words: see `Plan`; f64 β at byte 72, Vβ at 80
+//   plan    i32 fields, at the offsets below; f64 β at byte 72, Vβ at 80
 //
 // Sums are f64. The topics of a word can weigh a million times as much as the others, and the rest must still be
 // exact when they are subtracted.
@@ -31,10 +31,7 @@ const K = 0, BITS = 4, PLACES = 8, TOPICS = 12, STARTS = 16, ROWS = 20, LENGTHS 
   ALPHA = 32, TOTALS = 36, Q = 40, COUNTS = 44, MARKS = 48, FOUND = 52, SUMS = 56, TOPS = 60,
   RUNNING = 64, DOCUMENTS = 68, BETA = 72, VBETA = 80;
 
-/**
- * Computes q for topics without the word, β / (n_k + Vβ), and the sums of α q. K is padded to a multiple of 32 with α
- * = 0.
- */
+/** Computes q for n_wk = 0, β / (n_k + Vβ), and the partial sums of α q. K is padded to a multiple of 32 with α = 0. */
 export function lda_begin(plan: usize): void {
   const k = load<i32>(plan, K), alpha = load<usize>(plan, ALPHA), q = load<usize>(plan, Q);
   const totals = load<usize>(plan, TOTALS), sums = load<usize>(plan, SUMS), tops = load<usize>(plan, TOPS);
@@ -91,7 +88,7 @@ export function descend(x: f64, k: i32, sums: usize, tops: usize, alpha: usize, 
   return i;
 }
 
-/** Returns the place of topic k among the n entries of a document, or n if the document does not have the topic. */
+/** Returns the index of topic k among a document's n entries, or n if the document does not have the topic. */
 // @ts-ignore: decorator
 @inline
 export function find(k: i32, n: i32, mask: i32, entries: usize): i32 {
@@ -104,9 +101,8 @@ export function find(k: i32, n: i32, mask: i32, entries: usize): i32 {
 }
 
 /**
- * One pass over the tokens of the listed words [first, last) of a part of the documents. The random numbers are those
- * from `state` on in a stream. Returns the number of tokens whose topic changed, or −1 if the sum of a word's counts
- * is wrong.
+ * One pass over the tokens of the listed words [first, last) in one part of the documents. `state` starts the random
+ * stream. Returns the number of tokens whose topic changed, or −1 if the sum of a word's counts is wrong.
  */
 export function lda_sample(first: i32, last: i32, stateLow: i32, stateHigh: i32, plan: usize): i32 {
   const k = load<i32>(plan, K), bits = load<i32>(plan, BITS), starts = load<usize>(plan, STARTS);

@@ -2,7 +2,7 @@
 // have few topics, and rows have unused room. Packed numbers are below 2^31, and can be read from the end:
 //
 //   number   below 2^15: u16      others: u16 of the upper bits, u16 of the lower 15 with its highest bit set
-//   rows     room of each word           lengths   number of topics of each word
+//   rows     capacity of each word's row     lengths   number of topics of each word
 //   entries  of each topic: { n_kw, unless it is 1 │ 2k + 1 if n_kw is there, else 2k }
 //
 // No packed number is longer than the original. So packing, from the start, and unpacking, from the end, never
@@ -28,7 +28,7 @@ function numberBefore(end: usize): i32 {
   return low < 0x8000 ? low : (<i32>load<u16>(end - 4) << 15) | (low & 0x7fff);
 }
 
-/** Where the number that ends at `end` begins. */
+/** Start address of the number that ends at `end`. */
 // @ts-ignore: decorator
 @inline
 function beginOf(end: usize): usize {
@@ -55,7 +55,7 @@ export function lda_pack(v: i32, rows: usize, lengths: usize, entries: usize, si
   store<i32>(sizes, <i32>(entry - entries), 8);
 }
 
-/** Undoes lda_pack. `all`: entries of all rows; `sizes`: as lda_pack has written them. */
+/** Undoes lda_pack. `all`: total entries of all rows. `sizes`: as written by lda_pack. */
 export function lda_unpack(
   v: i32, all: i32, rows: usize, lengths: usize, entries: usize, sizes: usize,
 ): void {

@@ -1,6 +1,5 @@
-// Products of tall matrices, such as bases of a subspace, with each other and with small matrices. A tall matrix has
-// d rows of n f64. n is a multiple of 2, and a row begins every `aBytes`, `bBytes` or `cBytes` bytes, a multiple of
-// 16.
+// Products of tall matrices, such as bases of a subspace, with each other and with small matrices. A tall matrix has d
+// rows of n f64, with n even. `aBytes`, `bBytes` and `cBytes` are row strides, multiples of 16.
 
 /** out (m × n) ← Aᵀ B */
 export function basis_cross(
@@ -81,13 +80,13 @@ export function basis_floats(d: i32, n: i32, s: usize, aBytes: i32, A: usize, C:
   }
 }
 
-/** Writes the columns of A as the rows of `to` (n × d f32). Each gets the sign that makes its largest number positive. */
+/** Writes the columns of A as rows of `to` (n × d f32), each signed so that its largest magnitude is positive. */
 export function basis_columns(d: i32, n: i32, aBytes: i32, A: usize, to: usize): void {
   for (; n > 0; n--, A += 8) {
     let most: f64 = 0, at = A;
     for (let j = 0; j < d; j++, at += aBytes) {
       const x = load<f64>(at);
-      // Of numbers that differ only by rounding, the first one decides, so that the sign is stable.
+      // Among near ties the first entry wins, so that rounding cannot flip the sign.
       if (abs(x) > abs(most) * 1.0001) most = x;
     }
     const sign: f64 = most < 0 ? -1 : 1;

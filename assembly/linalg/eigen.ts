@@ -40,7 +40,7 @@ function rotate(n: i32, c: f64, s: f64, a: usize, b: usize): void {
 
 /**
  * Makes A tridiagonal by reflections H = I − u uᵀ. Row k of A gets the vector u of reflection k, from column k + 1
- * on. The diagonal goes to `diagonal`, the elements next to it to `beside`.
+ * on. The diagonal goes to `diagonal`, the off-diagonal to `beside`.
  */
 function tridiagonalize(n: i32, A: usize, diagonal: usize, beside: usize, work: usize): void {
   const bytes = <usize>n << 3;
@@ -109,8 +109,8 @@ function step(n: i32, first: i32, last: i32, A: usize, diagonal: usize, beside: 
 }
 
 /**
- * Replaces the rows of A (n × n, symmetric) by its eigenvectors, of length 1. `values` gets their eigenvalues. work:
- * 16 n bytes.
+ * Replaces the rows of A (n × n, symmetric) by its unit eigenvectors; `values` gets the eigenvalues.
+ * work: 16 n bytes.
  */
 export function symmetric_eigen(n: i32, A: usize, values: usize, work: usize): void {
   const beside = work + (<usize>n << 3);

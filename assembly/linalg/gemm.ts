@@ -13,27 +13,21 @@
 // time, however the work is divided.
 //
 // A is packed in strips of 4 rows. A strip leaves out columns in which all 4 values are 0. So sparse rows, pixels and
-// categories cost only their nonzero values. There 0 · ∞ is 0.
+// categories cost only their nonzero values. In a skipped column, 0 · ∞ counts as 0.
 import { madd } from '../simd';
 
-/**
- * Number of rows of op(B) that are multiplied at once. This part of a panel and a strip fit into the first-level
- * cache.
- */
+/** Rows of op(B) multiplied at once, chosen so that this part of a panel and a strip fit into the L1 cache. */
 export const DEPTH: i32 = 512;
-/** Number of rows of op(A) whose strips are packed at once. The strips fit into the second-level cache. */
+/** Rows of op(A) packed at once, chosen so that their strips fit into the L2 cache. */
 export const ROWS: i32 = 64;
-/** A strip begins with the bytes of all its columns. A column has 4 values, and the place of its row in a panel (u32). */
+/** A strip's header holds the byte length of its columns. A column is 4 values and its panel row's offset (u32). */
 export const HEAD: usize = 16;
 const COLUMN: usize = 20;
 export const STRIP: usize = HEAD + COLUMN * DEPTH;
 /** Bytes of a tile of 4 × 8 elements. */
 export const TILE: usize = 128;
 
-/**
- * Writes a column of a strip, and returns the place for the next column. If all 4 values are 0, that is the same
- * place.
- */
+/** Appends a column to a strip, unless all 4 values are 0. Returns the address for the next column. */
 // @ts-ignore: decorator
 @inline
 export function addColumn(at: usize, place: usize, column: v128): usize {
@@ -49,8 +43,8 @@ export function close(strip: usize, end: usize): void {
 }
 
 /**
- * Adds columns of 4 rows to a strip, from `at` on. `first`: place of the first column's row in a panel. Returns the
- * place for the next column.
+ * Appends the columns of 4 rows to a strip at `at`. `first`: offset of the first column's row in a panel. Returns the
+ * address for the next column.
  */
 export function addRows(depth: i32, a: usize, b: usize, c: usize, d: usize, first: usize, at: usize): usize {
   let k: usize = 0;
@@ -144,7 +138,7 @@ function tile(strip: usize, panel: usize, add: i32, cBytes: usize, c: usize): vo
   put(add, c + 3 * cBytes, d0, d1);
 }
 
-/** Computes a tile at the edge of C in `beside`, and copies the elements that belong to C. */
+/** Computes a partial tile at the edge of C in the buffer `beside`, and copies the valid elements to C. */
 function edge(
   rows: i32, columns: i32, strip: usize, panel: usize, add: i32, cBytes: usize, c: usize, beside: usize,
 ): void {
@@ -204,10 +198,7 @@ export function gemm_pack(transposed: i32, k: i32, n: i32, bBytes: i32, B: usize
   }
 }
 
-/**
- * Multiplies the strips in `work`, which have columns [first, …) of some rows of op(A), by the panels of op(B), k ×
- * n.
- */
+/** Multiplies the strips in `work` (some rows of op(A), from column `first` on) by the panels of op(B), k × n. */
 export function multiplyStrips(
   rows: i32, n: i32, k: i32, first: i32, add: i32, panels: usize, cBytes: usize, C: usize, work: usize,
 ): void {

@@ -1,4 +1,4 @@
-// Second moments of rows, and solutions of linear systems with them, which precondition a descent. All matrices are
+// Gram matrices (second moments of rows) and Cholesky solves with them, to precondition a descent. All matrices are
 // f64, n × n, row-major; only the lower triangle is read and written.
 
 /** G += weight · x xᵀ for a row with values in all n columns. */
@@ -72,8 +72,8 @@ export function gram_correlate(n: i32, centred: i32, ridge: f64, slack: f64, G: 
 }
 
 /**
- * The cell at byte j of `row`, less the product of the cells before it with the cells of `other`. `sum` has the products
- * of the whole pairs of cells.
+ * row[j] − Σ_{k<j} row[k] · other[k], with j given in bytes. `sum` holds the products of all complete pairs; a leftover
+ * product is subtracted here.
  */
 // @ts-ignore: decorator
 @inline
@@ -83,8 +83,8 @@ function restOf(row: usize, other: usize, j: usize, sum: v128): f64 {
 }
 
 /**
- * The cells of L before byte `end`, in the four rows from `a` on. A single row would wait for each of its additions;
- * its cells have the same bits.
+ * Computes L up to byte `end` in the four rows starting at `a`. Four rows at once hide the latency of the additions,
+ * and give the same bits as one row at a time.
  */
 function choleskyFour(bytes: usize, end: usize, other: usize, a: usize): void {
   const b = a + bytes, c = b + bytes, d = c + bytes;

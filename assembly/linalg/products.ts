@@ -62,8 +62,8 @@ export function sparse_outer(count: i32, directory: usize, width: i32, Z: usize,
 }
 
 /**
- * Replaces each row z of Z by w (z − c), and adds the new z to `totals` (f64). weights: w, f64 for each row; 0: all
- * are 1.
+ * Replaces each row z of Z by w (z − c), and adds the new z to `totals` (f64). `weights` holds w, one f64 per row, or
+ * is 0 for w = 1.
  */
 export function rows_shift(count: i32, width: i32, c: usize, weights: usize, Z: usize, totals: usize): void {
   const rowBytes = <usize>width << 2;
@@ -112,8 +112,8 @@ export function factor_rows(count: i32, d: i32, width: i32, V: usize, vectors: u
 }
 
 /**
- * Adds five f64 to `sums`: Σ x², Σ x, the number of x < 0, the number of missing x (NaN), and the weight of the
- * missing x. Σ multiplies by the rows' weights (f64; 0: all are 1). work: 2 (d + 16) · 4 bytes.
+ * Adds five f64 to `sums`: Σ w x², Σ w x, the count of x < 0, the count of missing x (NaN), and Σ w of the missing x.
+ * `weights` holds w, one f64 per row, or is 0 for w = 1. work: 2 (d + 16) · 4 bytes.
  */
 export function rows_extent(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, weights: usize, sums: usize, work: usize,
@@ -141,7 +141,7 @@ export function rows_extent(
   store<f64>(sums, load<f64>(sums, 32) + absent, 32);
 }
 
-/** Fills in the missing numbers (NaN) of dense rows x with those of Z Vᵀ. Each row is padded to a multiple of 4 f32. */
+/** Replaces NaN in dense rows x with the matching entries of Z Vᵀ. Each row is padded to a multiple of 4 f32. */
 export function rows_complete(count: i32, d: i32, x: usize, width: i32, Z: usize, V: usize): void {
   const rowBytes = <usize>width << 2, bytes = <usize>((d + 3) & ~3) << 2;
   for (const end = x + <usize>count * bytes; x < end; x += bytes, Z += rowBytes) {

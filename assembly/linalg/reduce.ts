@@ -1,7 +1,7 @@
-// Reducers: rules by which the owner of rows applies deltas, where the usual rule is A ← A + Δ. For i < count, delta
-// row i is applied to base row rows[i]. A row has rowBytes bytes, a multiple of 16. A reducer returns −1, or the
-// number of the first row that would not be finite; the rows before it are done. A user's own reducer has the
-// arguments of rows_add_nonnegative.
+// Reducers: alternatives to A ← A + Δ, by which the owner of rows applies deltas. For i < count, delta row i is applied
+// to base row rows[i]. A row has rowBytes bytes, a multiple of 16. A reducer returns −1, or the index of the first row
+// that would become non-finite; earlier rows are already updated. A custom reducer takes the same arguments as
+// rows_add_nonnegative.
 
 // @ts-ignore: decorator
 @inline

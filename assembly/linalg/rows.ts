@@ -5,7 +5,7 @@ export function rows_gather(count: i32, rowBytes: i32, rows: usize, base: usize,
   for (let i = 0; i < count; i++) {
     const row = load<i32>(rows + (<usize>i << 2));
     const from = base + <usize>row * <usize>rowBytes;
-    // memory.copy is a call out of the module, which short rows are not worth.
+    // memory.copy calls out of the module, which is too slow for short rows.
     if (rowBytes > 512) memory.copy(out, from, rowBytes);
     else for (let k: usize = 0; k < <usize>rowBytes; k += 16) v128.store(out + k, v128.load(from + k));
     out += rowBytes;
@@ -36,8 +36,8 @@ export function rows_oldest(count: i32, rows: usize, clocks: usize, first: i32, 
 }
 
 /**
- * y ← y + x for n values, a multiple of 4. Returns −1, or the first i whose sum is NaN or infinite. In that case
- * nothing is added from the group of 4 with i on.
+ * y ← y + x for n values, a multiple of 4. Returns −1, or the first i whose sum is NaN or infinite. It then stops
+ * before the group of 4 that contains i.
  */
 export function f32_add_checked(n: i32, x: usize, y: usize): i32 {
   const end = x + (<usize>n << 2);
@@ -104,8 +104,8 @@ export function rows_repack(
 }
 
 /**
- * Writes wanted − words to `to`, as 32-bit integers. A table that adds these integers to its words gets the wanted
- * words, whatever their type.
+ * Writes wanted − words to `to`, as 32-bit integers. Adding this delta to an integer table yields exactly the bits of
+ * `wanted`, whatever type they represent.
  */
 export function words_change(n: i32, wanted: usize, words: usize, to: usize): void {
   for (const end = to + (<usize>n << 2); to < end; wanted += 4, words += 4, to += 4) {

@@ -1,4 +1,4 @@
-// Products with dense rows of a directory, pixels or floats, which take the place of op(A) in gemm.ts.
+// Matrix products in which dense rows of a directory (pixels or floats) serve as op(A) of gemm.ts.
 //
 //   timesRows      C ← X B          X: count × d, as it is stored; the caller applies the scale of the data set
 //   timesColumns   C ← C + Xᵀ B
@@ -8,7 +8,7 @@
 import { STORAGE_U8, valuesAt } from '../data';
 import { addColumn, addRows, close, DEPTH, HEAD, multiplyStrips, ROWS, STRIP, TILE } from './gemm';
 
-/** Adds 4 columns to a strip, from 4 × 4 bytes that lie column by column. */
+/** Appends 4 columns to a strip, from 4 × 4 bytes in column-major order. */
 // @ts-ignore: decorator
 @inline
 function addFour(at: usize, place: usize, bytes: v128): usize {
@@ -37,7 +37,7 @@ function addPixels(depth: i32, a: usize, b: usize, c: usize, d: usize, at: usize
   return at;
 }
 
-/** C ← X B. panels: those of B, d × n. */
+/** C ← X B. panels: B (d × n), packed. */
 export function timesRows(
   storage: i32, count: i32, directory: usize, d: i32, n: i32, panels: usize, cBytes: usize, C: usize, work: usize,
 ): void {
@@ -59,7 +59,7 @@ export function timesRows(
   }
 }
 
-/** C ← C + Xᵀ B. panels: those of B, count × n. */
+/** C ← C + Xᵀ B. panels: B (count × n), packed. */
 export function timesColumns(
   storage: i32, count: i32, directory: usize, d: i32, n: i32, panels: usize, cBytes: usize, C: usize, work: usize,
 ): void {

@@ -7,7 +7,7 @@ function addWord(isFloat: i32, a: i32, b: i32): i32 {
   return a + b;
 }
 
-/** Sorts n entries by column, and adds up entries with equal columns. Returns the number of entries left. Shell sort. */
+/** Shell-sorts n entries by column, and sums entries with equal columns. Returns the number of entries left. */
 export function entries_sort(isFloat: i32, n: i32, columns: usize, values: usize): i32 {
   let gap = 1;
   while (gap < n / 3) gap = 3 * gap + 1;

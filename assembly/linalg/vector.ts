@@ -118,8 +118,8 @@ export function f32_sum_squares(n: i32, x: usize): f64 {
 }
 
 /**
- * Returns the index at which the running sum of c[i] x[i] exceeds `share`. No c[i] x[i] is negative. With a uniform
- * `share` below the whole sum, this draws i in proportion to c[i] x[i]. weights: c, f64; 0: all are 1.
+ * Returns the index at which the running sum of c[i] x[i] ≥ 0 exceeds `share`. With `share` uniform below the total,
+ * this draws i in proportion to c[i] x[i]. `weights` holds c (f64), or is 0 for c = 1.
  */
 export function f32_draw(n: i32, x: usize, weights: usize, share: f64): i32 {
   let last = 0;

@@ -87,7 +87,7 @@ export function f64_excess_squares(n: i32, threshold: f64, x: usize): f64 {
   return sum;
 }
 
-/** step ← f32(x + step) − x: changes the step so that it leads to values that f32 can represent. */
+/** step ← f32(x + step) − x: adjusts the step so that x + step is representable in f32. */
 export function f64_round_step(n: i32, x: usize, step: usize): void {
   for (let i: usize = 0; i < <usize>n << 3; i += 8) {
     const from = load<f64>(x + i);
@@ -107,10 +107,7 @@ export function f64_reaching(n: i32, limit: f64, x: usize): i32 {
   return found;
 }
 
-/**
- * out_i ← x_i − 1, as i32. Slots in x count from 1, and 0 means no slot; slots in `out` count from 0, and −1 means no
- * slot.
- */
+/** out_i ← x_i − 1, as i32: converts 1-based slots (0: no slot) to 0-based slots (−1: no slot). */
 export function f64_slots(n: i32, x: usize, out: usize): void {
   for (let i: usize = 0; i < <usize>n << 2; i += 4) store<i32>(out + i, <i32>load<f64>(x + (i << 1)) - 1);
 }

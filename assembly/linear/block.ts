@@ -2,12 +2,11 @@
 //
 //   min_u  g'(u − u₀) + ½ (u − u₀)' (G + diag λ₂) (u − u₀) + Σ_j λ₁_j |u_j|
 //
-// g is the gradient at u of everything except the absolute values, and is kept up to date. G is f32 with a row stride
-// of `stride`, a multiple of 4; the vectors are f64.
+// g is the gradient of the smooth part at u, and is kept up to date. G is f32 with a row stride of `stride`, a multiple
+// of 4; the vectors are f64.
 //
-// Coordinate descent (Friedman et al. 2010) finds the support and the signs. Where variables correlate it is slow, so
-// conjugate gradients find the minimum over the free variables, u ≠ 0 (gradient projection, Nocedal & Wright, chapter
-// 16).
+// Coordinate descent (Friedman et al. 2010) finds the support and the signs. It is slow for correlated variables, so
+// conjugate gradients then minimize over the free variables, u ≠ 0 (gradient projection, Nocedal & Wright, chapter 16).
 import { high64, low64, madd, hsum } from '../simd';
 
 /** A step is halved this many times before it is given up. */
@@ -22,10 +21,7 @@ function violation(g: f64, u: f64, l1: f64): f64 {
   return max<f64>(0, abs<f64>(g) - l1);
 }
 
-/**
- * Returns the largest violation of optimality of `count` variables, each divided by its unit. units 0: all units are
- * 1.
- */
+/** Returns the largest optimality violation of `count` variables, each divided by its unit (1 if `units` is 0). */
 export function block_violation(count: i32, g: usize, u: usize, l1: usize, units: usize): f64 {
   let most: f64 = 0;
   for (let j: usize = 0; j < <usize>count << 3; j += 8) {
@@ -168,7 +164,7 @@ function dot(count: i32, x: usize, y: usize): f64 {
 
 /**
  * Conjugate gradients on the free variables: finds d with (G + λ₂) d ≈ −(g + λ₁ sign u) there, and d = 0 elsewhere.
- * Ends after `steps` steps, when the residual has shrunk to `share` of its length, or when the curvature is not
+ * Stops after `steps` steps, when the residual norm has shrunk by the factor `share`, or when the curvature is not
  * positive. Returns the number of steps. work: 3 · count f64 and stride f32.
  */
 export function block_newton(

@@ -1,28 +1,27 @@
-// Samples by column, for coordinate methods. The rows are those of one partition, numbered from 0.
+// Data stored by column, for coordinate methods. Rows belong to one partition and are numbered from 0.
 //
-//   sparse   entries of 8 bytes, row i32 and value f32, rows ascending in a column. Columns are in the order
-//            of their lengths, the longest first. So loops of the same length follow each other, and the
-//            processor predicts their ends: for a column of 5 entries, a wrong prediction costs more than
-//            the entries.
+//   sparse   entries of 8 bytes, row i32 and value f32, rows ascending in a column. Columns are sorted by
+//            length, longest first. So loops of equal length follow each other, and the branch predictor
+//            gets their exits right: for a column of 5 entries, a misprediction costs more than the entries.
 //
 //            order    columns × i32         position → column
 //            place    columns × i32         column → position
 //            starts   (columns + 1) × i32   position → first entry
 //
-//   dense    x: columns × stride f32, stride the rows padded with zeros to a multiple of 4
+//   dense    x: columns × stride f32, stride = rows, padded with zeros to a multiple of 4
 //
-// Values are f32, as they were read; products and sums are f64. A list of columns is i32 numbers at `list`. With list
-// 0, the columns are those of all following positions (sparse), or columns 0, 1, … (dense).
+// Values are f32, as they were read; products and sums are f64. `list` points to column indices (i32). If `list` is 0,
+// a kernel takes consecutive positions (sparse), or columns 0, 1, … (dense).
 import { columnOf, STORAGE_U8 } from '../data';
 import { high64, hsum64, low64 } from '../simd';
 
-/** Columns longer than this are not sorted by length, as their loops end too rarely for wrong predictions to matter. */
+/** Longer columns are not sorted by length: their loops exit too rarely for branch mispredictions to matter. */
 const LENGTH_MAX: i32 = 1023;
 
 /**
- * Sorts columns by length (stable), and writes `order` and `starts`. `counts` has the number of entries of each
- * column; it is replaced by the place of each column's first entry, for columns_scatter. buckets: LENGTH_MAX + 1
- * cells of work. Returns the number of all entries.
+ * Sorts columns by length (stable), and writes `order` and `starts`. Replaces each column's entry count in `counts`
+ * with the index of its first entry, for columns_scatter. buckets: scratch of LENGTH_MAX + 1 i32. Returns the total
+ * number of entries.
  */
 export function columns_order(columns: i32, counts: usize, starts: usize, order: usize, buckets: usize): i32 {
   const cells = <usize>(LENGTH_MAX + 1) << 2;
@@ -113,8 +112,8 @@ function term(entry: usize, v: usize, skip: usize): f64 {
 }
 
 /**
- * out[k] = Σ_i x_i,list[k] · v_i for k < count; v and out are f64. `map` is `place`. With list 0, `map` is `order`
- * and begins at the first position, like `starts`, and the sums go to out[order[k]].
+ * out[k] = Σ_i x_i,list[k] · v_i for k < count; v and out are f64. With a list, pass `place` as `map`. If `list` is 0,
+ * pass `order` as `map`, with it and `starts` pointing at the first position; the sums then go to out[order[k]].
  */
 export function columns_dots_sparse(
   count: i32, list: usize, map: usize, starts: usize, entries: usize, v: usize, out: usize,
@@ -163,8 +162,8 @@ export function columns_dots_dense(
 }
 
 /**
- * v_i += Σ_k a[k] · x_i,list[k] for k < count; a and v are f64. `map` and `starts` are those of columns_dots_sparse.
- * With list 0 the factors are a[order[k]].
+ * v_i += Σ_k a[k] · x_i,list[k] for k < count; a and v are f64. `map` and `starts`: as in columns_dots_sparse. If
+ * `list` is 0, the factors are a[order[k]].
  */
 export function columns_add_sparse(
   count: i32, list: usize, map: usize, starts: usize, entries: usize, a: usize, v: usize,

@@ -10,15 +10,14 @@
 //
 // Sparse columns: Gustavson's product, one row of G at a time, in f64. Each entry x_ik of the row's column is
 // multiplied by the entries of data row i in the new slots, which `gram_compact` has collected by row. Dense columns:
-// gemm.ts computes some rows of G in f32, over 256 data rows at a time, and these sums are added up in f64. G is only
-// a preconditioner: a solver decides when to end from the columns themselves, in f64.
+// gemm.ts computes some rows of G in f32, over 256 data rows at a time, and these sums are added up in f64. G is only a
+// preconditioner: the solver tests convergence on the columns themselves, in f64.
 //
-// If not all partitions are in memory at once, some are added at a time, and the sums are kept between the calls.
-// `stage` is BEGINS for the first call, ENDS for the last one and 0 for those between; it is both if there is only
-// one call.
+// If not all partitions fit in memory, they are added in batches, and the sums persist between calls. `stage` is BEGINS
+// for the first call, ENDS for the last, 0 in between, and BEGINS | ENDS for a single call.
 //
-// The places of a partition are 8 cells of i32: rows, stride, place, starts, entries (columns.ts), x, rowStart,
-// byRow. An entry by row has 8 bytes: the slot, counted from the first new one, and the value as f32.
+// `places` describes each partition with 8 i32: rows, stride, place, starts, entries (columns.ts), x, rowStart, byRow.
+// An entry of byRow has 8 bytes: the slot, counted from the first new one, and the value as f32.
 import { gemm, gemm_pack } from '../linalg/gemm';
 import { f64_add_floats } from '../linalg/products';
 import { high64, low64 } from '../simd';
@@ -30,7 +29,7 @@ const CHUNK_ROWS: i32 = 256;
 const BEGINS: i32 = 1;
 const ENDS: i32 = 2;
 
-/** Place of the start of a column's entries. */
+/** Address of a column's element in `starts`. */
 // @ts-ignore: decorator
 @inline
 function startOf(places: usize, column: usize): usize {
@@ -38,8 +37,8 @@ function startOf(places: usize, column: usize): usize {
 }
 
 /**
- * Collects the entries of `count` new columns by row, with ascending slots in each row. list: the columns of the new
- * slots. cursor: rows + 1 cells of work. Returns the number of entries.
+ * Groups the entries of `count` new columns by row, with ascending slots in each row. list: the columns of the new
+ * slots. cursor: scratch of rows + 1 i32. Returns the number of entries.
  */
 export function gram_compact(count: i32, list: usize, places: usize, cursor: usize): i32 {
   const rows = load<i32>(places);
@@ -74,8 +73,8 @@ export function gram_compact(count: i32, list: usize, places: usize, cursor: usi
 }
 
 /**
- * Number of entries by row in a tile. All rows of G go through a tile before the next one begins, so that it stays in
- * the core's cache, of which it takes a quarter.
+ * Entries of byRow per tile: a quarter of the core's cache. All rows of G use one tile before the next begins, so that
+ * the tile stays in cache.
  */
 const TILE: i32 = 1 << 15;
 
@@ -114,7 +113,7 @@ function addEntries(at: usize, end: usize, least: i32, rowStart: usize, byRow: u
  * Computes rows [first, last) of the new part: products with the `count` new slots, which begin at slot `base`. Row k
  * goes to row k − first of `out`, as f32. The matrix is symmetric, so only its cells from column k on are written.
  *
- *   weights                  the place of each partition's weights, i32 cells, or 0; total: their sum
+ *   weights                  address (i32) of each partition's weights, or 0; total: the sum of the weights
  *   list, centres, scales    for all slots
  *   sums                     count f64 for each row, rounded up to a multiple of 4
  */
@@ -168,8 +167,8 @@ function centre(rows: i32, x: usize, m: f64, t: f64, weights: usize, to: usize):
 }
 
 /**
- * Writes column x to `to`, centred and scaled in f32. It is the other factor of a product with values from `centre`.
- * These add up to 0, so an error in the mean has no effect here.
+ * Writes column x to `to`, centred and scaled in f32. f32 is enough: the result is multiplied by values from `centre`,
+ * which sum to 0, so an error in the mean cancels.
  */
 function shift(rows: i32, x: usize, m: f64, t: f64, to: usize): void {
   const mean = f32x4.splat(<f32>m), by = f32x4.splat(<f32>t);
@@ -224,8 +223,8 @@ export function gram_dense(
 }
 
 /**
- * Writes the new parts into G, with their mirror: G[k][base + c] = G[base + c][k] = Σ_h part_h[k][c] for all k < base
- * + count. A part has partBytes bytes, and a row of G has `stride` f32.
+ * Sums the new parts into G, symmetrically: G[k][base + c] = G[base + c][k] = Σ_h part_h[k][c] for k < base + count. A
+ * part has partBytes bytes, and a row of G has `stride` f32.
  */
 export function gram_place(
   parts: i32, partBytes: i32, base: i32, count: i32, stride: i32, part: usize, G: usize,

@@ -1,6 +1,6 @@
-// The vectors of the lasso's solver, all f64. Variables are in units in which every column has variance 1, and mean 0
-// if there is an intercept: column j is (x_j − m_j) t_j, its coefficient is u_j = β_j / t_j, and its penalty is λ₁
-// ω_j |u_j| + λ₂/2 (ω_j u_j)². ω is 1 with standardization and t without it. A constant column has t = ω = 0 and is
+// Vector kernels of the lasso solver, all f64. Variables are scaled so that every column has variance 1, and mean 0 if
+// there is an intercept. Column j is (x_j − m_j) t_j, its coefficient is u_j = β_j / t_j, and its penalty is
+// λ₁ ω_j |u_j| + λ₂/2 (ω_j u_j)². ω is 1 with standardization and t without it. A constant column has t = ω = 0 and is
 // left out.
 //
 //   P = ‖r‖²/2n + λ₁ Σ ω|u| + λ₂/2 Σ (ωu)²        g_j = −x̃_j'r/n + λ₂ ω_j² u_j
@@ -19,8 +19,8 @@ export function targets_widen(count: i32, directory: usize, out: usize): void {
 }
 
 /**
- * mask_i ← 0 for rows of fold `fold`, else 1. Of every `folds` successive rows, each fold has one; `seed` decides
- * which. Returns the number of rows with 1.
+ * mask_i ← 0 for rows of fold `fold`, else 1. Each group of `folds` consecutive rows gives one row to every fold;
+ * `seed` decides which. Returns the number of rows with mask 1.
  */
 export function folds_mask(count: i32, first: i32, fold: i32, folds: i32, seed: i32, mask: usize): f64 {
   let kept: f64 = 0;
@@ -53,8 +53,8 @@ export function mask_weigh(count: i32, weights: usize, mask: usize): f64 {
 }
 
 /**
- * v ← v + shift and z ← mask · v; if `mask` is 0, z is v itself. Writes six f64 to `sums`: Σ z, Σ z v, Σ z y, Σ v² of
- * held-out rows by their weights (0: all are 1), Σ mask y, Σ mask y².
+ * v ← v + shift and z ← mask · v; if `mask` is 0, z is v itself. Writes six f64 to `sums`: Σ z, Σ z v, Σ z y, Σ w v²
+ * over held-out rows, Σ mask y, Σ mask y². `weights` holds w, or is 0 for w = 1.
  */
 export function residual_finish(
   rows: i32, shift: f64, mask: usize, weights: usize, y: usize, v: usize, z: usize, sums: usize,
@@ -101,8 +101,8 @@ export function parts_mean(
 }
 
 /**
- * Computes t and ω from the means, and from the variances, which are in `t` before. A column counts as constant if
- * its variance is no larger than the rounding errors of its mean. Returns the number of columns that vary.
+ * Computes t and ω from the means and variances; `t` holds the variances on entry. A column counts as constant if its
+ * variance is within the rounding error of its mean. Returns the number of non-constant columns.
  */
 export function lasso_scales(
   columns: i32, standardize: i32, means: usize, t: usize, omega: usize,
@@ -118,7 +118,7 @@ export function lasso_scales(
   return varying;
 }
 
-/** Computes c_j = x̃_j'r/n for the listed variables (list 0: all) from the partitions' sums x_j'r, as t (Σ − m Σr)/n. */
+/** c_j ← x̃_j'r/n = t (Σ_p x_j'r − m Σr)/n from the partitions' sums, for the listed variables (`list` 0: all). */
 export function lasso_fold(
   count: i32, list: usize, parts: i32, partBytes: i32, residualSum: f64, n: f64,
   part: usize, means: usize, t: usize, c: usize,
@@ -133,8 +133,8 @@ export function lasso_fold(
 }
 
 /**
- * Writes five f64 to `out`: max |c − λ₂ ω² u|/ω, Σ ω|u|, Σ (ωu)², Σ max(0, |c|/ω − λ₁)² and the number of u ≠ 0. They
- * are over the listed variables with ω > 0.
+ * Scans the listed variables with ω > 0, and writes five f64 to `out`:
+ * max |c − λ₂ ω² u|/ω, Σ ω|u|, Σ (ωu)², Σ max(0, |c|/ω − λ₁)² and the number of u ≠ 0.
  */
 export function lasso_scan(
   count: i32, list: usize, l1: f64, l2: f64, c: usize, u: usize, omega: usize, out: usize,
@@ -187,8 +187,8 @@ export function lasso_screen(
 }
 
 /**
- * Lists the variables without a slot whose |c| exceeds λ₁ ω. `out` gets their numbers, `priorities` |c| − λ₁ ω.
- * Returns how many there are.
+ * Finds the variables that have no slot and |c| > λ₁ ω. Writes their indices to `out` and |c| − λ₁ ω to `priorities`.
+ * Returns their count.
  */
 export function lasso_violators(
   count: i32, list: usize, l1: f64,
@@ -207,7 +207,7 @@ export function lasso_violators(
   return <i32>found;
 }
 
-/** Writes the numbers of all variables with u ≠ 0 to `out`. Returns how many there are. */
+/** Writes the indices of all variables with u ≠ 0 to `out`. Returns their count. */
 export function lasso_support(columns: i32, u: usize, out: usize): i32 {
   let found: usize = 0;
   for (let j: usize = 0; j < <usize>columns; j++) {
@@ -218,7 +218,7 @@ export function lasso_support(columns: i32, u: usize, out: usize): i32 {
   return <i32>found;
 }
 
-/** Writes the vectors of the slots for a block: u, g = λ₂ω²u − c, λ₁ω, λ₂ω² + damping, ω. */
+/** Sets up a block's subproblem (block.ts). Writes for each slot: u, g = λ₂ω²u − c, λ₁ω, λ₂ω² + damping, ω. */
 export function lasso_block(
   count: i32, list: usize, l1: f64, l2: f64, damping: f64,
   c: usize, u: usize, omega: usize,
@@ -238,8 +238,8 @@ export function lasso_block(
 }
 
 /**
- * Takes over the u of a block, at `next`. For each variable that changed, writes its number to `outList` and −t Δu to
- * `outValues`. Returns the number of changes. `sums` gets Σ m t Δu, the shift of the residuals that goes with them.
+ * Copies a block's solution `next` into u. For each variable that changed, writes its index to `outList` and −t Δu to
+ * `outValues`. `sums` gets Σ m t Δu, the resulting shift of the residuals. Returns the number of changes.
  */
 export function lasso_changes(
   count: i32, list: usize, next: usize, u: usize, means: usize, t: usize,
@@ -277,8 +277,9 @@ export function lasso_export(columns: i32, u: usize, means: usize, t: usize, out
 }
 
 /**
- * scores_i = x_i'w + intercept (f64) for `count` rows; w is f32. Adds Σ (y − score)², Σ y and Σ y² to `sums`, where y
- * are the f32 labels in the directory, by the rows' weights (f64; 0: all are 1). work: 2 (d + 16) · 4 bytes.
+ * scores_i = x_i'w + intercept (f64) for `count` rows; w is f32. Adds Σ c (y − score)², Σ c y and Σ c y² to `sums`,
+ * where y are the f32 labels in the directory. `weights` holds c, one f64 per row, or is 0 for c = 1.
+ * work: 2 (d + 16) · 4 bytes.
  */
 export function linear_scores(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, weights: usize, w: usize, intercept: f64,

@@ -1,7 +1,7 @@
-// Numbers the columns that occur in sparse rows 0, 1, … in their order. `marks` has a bit for each column. `before`
-// has, for each word of `marks`, the number of marked columns before it.
+// Renumbers the columns that occur in sparse rows as 0, 1, …, keeping their order. `marks` has a bit for each column.
+// `before` holds, for each 32-bit word of `marks`, the number of marked columns before it.
 
-/** Sets the bit of a column, also while other threads set theirs. */
+/** Sets a column's bit. Thread-safe. */
 // @ts-ignore: decorator
 @inline
 function mark(column: u32, marks: usize): void {
@@ -44,7 +44,7 @@ export function occurring_number(n: i32, index: usize, marks: usize, before: usi
   }
 }
 
-/** Lists the marked columns of some words of `marks`, whose first bit is column `first`. */
+/** Lists the marked columns in `words` 32-bit words of `marks`. The first bit stands for column `first`. */
 export function occurring_list(words: i32, first: i32, marks: usize, out: usize): void {
   for (let i = 0; i < words; i++) {
     for (let left = load<u32>(marks + (<usize>i << 2)); left; left &= left - 1) {

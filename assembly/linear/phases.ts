@@ -8,8 +8,8 @@ import { exp64, log1p64, log64 } from '../math';
 import { hsum64 } from '../simd';
 
 /**
- * Writes the targets of `count` rows of a directory to y. numbers 1: they are f32 numbers; 0: they are classes, which
- * become +1 for class 1, else −1.
+ * Writes the targets of `count` rows of a directory to y. If `numbers` is set, they are f32 values. Otherwise they are
+ * classes: class 1 becomes +1, any other −1.
  */
 export function phase_targets(numbers: i32, count: i32, directory: usize, y: usize): void {
   for (let i = 0; i < count; i++) {
@@ -20,7 +20,7 @@ export function phase_targets(numbers: i32, count: i32, directory: usize, y: usi
   }
 }
 
-/** Begins with scores 0 for the squared loss: y ← y − mean, and u = −y. */
+/** Initializes the squared loss at scores 0: y ← y − mean, and u = −y. */
 export function phase_residuals(n: i32, mean: f64, y: usize, u: usize): void {
   const end = y + (<usize>n << 3);
   for (; y < end; y += 8, u += 8) {
@@ -54,9 +54,9 @@ export function phase_square_sums(n: i32, t: f64, y: usize, u: usize, sums: usiz
 }
 
 /**
- * Computes slopes of the logistic loss. A row has the weight c, which is c1 for y = 1 and c0 for y = −1. g = c f'(z +
- * t), multiplied by s1 or s0 in the same way. Adds six f64 to `sums`, without the factors s: Σ c f, Σ c f', Σ c f'',
- * Σ c a for y = 1, Σ c a for y = −1, and Σ c H(a), with H as in phase_logistic_entropy.
+ * Computes the slopes of the logistic loss, g = s c f'(z + t). The row weight c and the factor s are c1 and s1 for y =
+ * 1, and c0 and s0 for y = −1. Adds six f64 to `sums`, without s: Σ c f, Σ c f', Σ c f'', Σ c a for y = 1, Σ c a for y
+ * = −1, and Σ c H(a), with H as in phase_logistic_entropy.
  */
 export function phase_logistic_slopes(
   n: i32, t: f64, c0: f64, c1: f64, s0: f64, s1: f64, y: usize, z: usize, g: usize, sums: usize,
@@ -119,8 +119,8 @@ export function phase_row_weights(n: i32, c0: f64, c1: f64, y: usize, w: usize):
 }
 
 /**
- * Adds up `parts` vectors of n sums x·g, which lie one after the other, in order: out_j = (Σ_p x_p,j − slopes m_j)
- * r_j. m 0: all are 0; r 0: all are 1. Returns max |out_j|.
+ * out_j = (Σ_p x_p,j − slopes m_j) r_j, where x holds `parts` consecutive vectors of n partial sums, added in order.
+ * The pointers m and r may be 0, for m_j = 0 and r_j = 1. Returns max |out_j|.
  */
 export function phase_gradient(
   n: i32, parts: i32, slopes: f64, x: usize, m: usize, r: usize, out: usize,
@@ -161,10 +161,7 @@ export function phase_penalty(n: i32, l1: f64, l2: f64, w: usize): f64 {
   return l1 * absolute + 0.5 * l2 * squares;
 }
 
-/**
- * Sets slots[list[k]] to k + 1 for k < count, or to 0 if `on` is 0. `phase_products` finds the listed columns with
- * it.
- */
+/** Marks the listed columns for `phase_products`: slots[list[k]] ← k + 1 for k < count, or 0 if `on` is 0. */
 export function phase_mark(count: i32, list: usize, slots: usize, on: i32): void {
   for (let k = 0; k < count; k++) {
     store<i32>(slots + (<usize>load<u32>(list + (<usize>k << 2)) << 2), on ? k + 1 : 0);
@@ -172,8 +169,8 @@ export function phase_mark(count: i32, list: usize, slots: usize, on: i32): void
 }
 
 /**
- * out[k] = Σ_i x_i x_i,k for the marked columns k < count, f64. x is a sparse column of `length` entries
- * (columns.ts); the sum goes through the rows i in which it occurs. directory: that of the partition's rows.
+ * out[k] (f64) = dot product of column x with marked column k, for k < count. x is a sparse column of `length` entries
+ * (columns.ts); only its rows are visited. directory: the partition's row directory.
  */
 export function phase_products(
   count: i32, length: i32, entries: usize, directory: usize, slots: usize, out: usize,

@@ -1,4 +1,4 @@
-// Divides columns by their standard deviations, and converts the weights of such columns to weights of the data.
+// Divides columns by their standard deviations, and converts weights learnt on such columns back to the original scale.
 // factors: 1/deviation of each column, f64. A constant column has the factor 0, and becomes 0.
 import { STORAGE_U8 } from '../data';
 
@@ -31,8 +31,8 @@ export function rows_standardize(
 }
 
 /**
- * Converts the weights of standardized columns (d × K f32) to weights of the data, in place. The K intercepts, if
- * `intercepts` is not 0, compensate the rounding errors of the weights at the columns' means (d f64). work: K f64.
+ * Converts the weights of standardized columns (d × K f32) back to the original scale, in place. The K `intercepts`, if
+ * given, absorb the weights' rounding errors at the column means (d f64). work: K f64.
  */
 export function weights_restore(
   d: i32, K: i32, factors: usize, means: usize, weights: usize, intercepts: usize, work: usize,

@@ -1,28 +1,24 @@
-// Coordinate descent on the columns themselves, for supports that are too large for second moments. v has the
-// residuals of all partitions, one after the other, and a step changes them at once. lasso.ts explains units and
-// formulas.
+// Coordinate descent directly on the columns, for supports too large for a Gram matrix. v holds the residuals of all
+// partitions, concatenated, and each step updates them immediately. lasso.ts explains units and formulas.
 //
-//   c_j = t_j (x_j'v + (n s − R) m_j)/n          r = v + s, R = Σ r: columns are centred, so it stays
+//   c_j = t_j (x_j'v + (n s − R) m_j)/n          r = v + s, R = Σ r, constant because columns are centred
 //   u_j ← S(h u_j + c_j − λ₂ω_j² u_j, λ₁ω_j)/h    h = 1 + λ₂ω_j²
 //   v ← v − t_j Δ x_j    s ← s + t_j Δ m_j
 //
-// The listed columns are packed, so that a sweep reads them in order: column after column, with entries of 8 bytes,
-// the place in v (i32) and the value (f32). Sweeps converge slowly where columns correlate. So the changes of a few
-// sweeps are extrapolated (Bertrand & Massias 2021, "Anderson acceleration of coordinate descent").
+// The listed columns are packed, so that a sweep reads memory in order. An entry has 8 bytes: the index in v (i32) and
+// the value (f32). Sweeps converge slowly if columns correlate, so the changes of a few sweeps are extrapolated
+// (Bertrand & Massias 2021, "Anderson acceleration of coordinate descent").
 
 const PLACES_BYTES: usize = 32;
 
-/** Place of the start of column j's entries in a partition. */
+/** Address of column j's element in a partition's `starts`. */
 // @ts-ignore: decorator
 @inline
 function startOf(place: usize, j: usize): usize {
   return load<usize>(place, 12) + (<usize>load<u32>(load<usize>(place, 8) + (j << 2)) << 2);
 }
 
-/**
- * Returns the number of entries of the listed columns; for dense columns it is rows × columns. places: the
- * partitions' lines (gram.ts).
- */
+/** Returns the number of entries in the listed columns (dense: rows × columns). places: see gram.ts. */
 export function sweep_entries(count: i32, list: usize, partitions: i32, places: usize): i32 {
   let sum = 0;
   for (let p: usize = 0; p < <usize>partitions; p++) {
@@ -39,7 +35,7 @@ export function sweep_entries(count: i32, list: usize, partitions: i32, places: 
   return sum;
 }
 
-/** Packs the listed columns. firsts: the place in v where each partition begins, i32. starts: count + 1 cells. */
+/** Packs the listed columns. firsts: each partition's start index in v, i32. starts: count + 1 i32. */
 export function sweep_pack(
   count: i32, list: usize, partitions: i32, places: usize, firsts: usize, starts: usize, entries: usize,
 ): void {
@@ -70,14 +66,14 @@ export function sweep_pack(
   store<i32>(starts + (<usize>count << 2), <i32>((to - entries) >> 3));
 }
 
-/** Adds `by` to the row places of entries that were read from a file. */
+/** Adds `by` to the row indices of entries that were read from a file. */
 export function sweep_move(count: i32, by: i32, entries: usize): void {
   for (const end = entries + (<usize>count << 3); entries < end; entries += 8) {
     store<i32>(entries, load<i32>(entries) + by);
   }
 }
 
-/** Σ w x v over packed entries; w 0: all are 1. */
+/** Σ w x v over packed entries. The pointer w may be 0, for weights of 1. */
 // @ts-ignore: decorator
 @inline
 function dotEntries(from: usize, end: usize, v: usize, w: usize): f64 {
@@ -99,8 +95,8 @@ function dotEntries(from: usize, end: usize, v: usize, w: usize): f64 {
 }
 
 /**
- * One sweep over the listed variables, whose columns are packed. w: weights of the rows; 0: all are 1. shift: s, an
- * f64 that the sweep updates. Returns the decrease of the objective.
+ * One sweep over the listed variables, whose columns are packed. w: row weights, or 0 for weights of 1. shift: address
+ * of s (f64), which the sweep updates. Returns the decrease of the objective.
  */
 export function lasso_sweep(
   count: i32, list: usize, starts: usize, entries: usize, l1: f64, l2: f64, n: f64, residualSum: f64,
@@ -144,8 +140,8 @@ export function lasso_sweep(
 }
 
 /**
- * Lists the variables that are nonzero or whose |c| exceeds λ₁ ω. Writes their numbers to `out` and returns how many
- * there are. list 0: goes through all variables.
+ * Writes the indices of variables with u ≠ 0 or |c| > λ₁ ω to `out`, and returns their count. Checks the listed
+ * variables, or all if `list` is 0.
  */
 export function lasso_active(
   count: i32, list: usize, l1: f64, c: usize, u: usize, omega: usize, out: usize,
@@ -162,12 +158,12 @@ export function lasso_active(
   return <i32>found;
 }
 
-/** Number of successive pairs of points whose differences are combined. */
+/** Number of differences between successive iterates that the extrapolation combines. */
 const PAIRS: usize = 5;
 
 /**
- * z ← M⁻¹ 1, for M of order PAIRS, given by its lower triangle. A tiny share of the trace is added to the diagonal.
- * Returns 0 if M has no inverse.
+ * z ← M⁻¹ 1, for a PAIRS × PAIRS matrix M given by its lower triangle. A tiny fraction of the trace is added to the
+ * diagonal. Returns 0 if M is singular.
  */
 function solveOnes(M: usize, trace: f64, z: usize): i32 {
   for (let a: usize = 0; a < PAIRS; a++) {
@@ -200,9 +196,9 @@ function solveOnes(M: usize, trace: f64, z: usize): i32 {
 }
 
 /**
- * Extrapolates PAIRS + 1 points of `count` f64, the newest last: out = Σ_k c_k x_(k+1) with Σ c = 1 and the least |Σ
- * c_k (x_(k+1) − x_k)|. Values that are 0 in the newest point, or would change their sign, become 0. work: PAIRS ·
- * (PAIRS + 1) f64. Returns 1, or 0 if there is no such combination.
+ * Anderson extrapolation of PAIRS + 1 iterates of `count` f64, the newest last: out = Σ_k c_k x_(k+1), where c
+ * minimizes |Σ c_k (x_(k+1) − x_k)| subject to Σ c = 1. Values that are 0 in the newest iterate, or would change sign,
+ * become 0. work: PAIRS · (PAIRS + 1) f64. Returns 1, or 0 if there is no such combination.
  */
 export function points_extrapolate(count: i32, points: usize, out: usize, work: usize): i32 {
   const bytes = <usize>count << 3;

@@ -7,15 +7,15 @@
 //
 //   m − m₀ − q (σ(−m) − a_old) = 0          m₀ = y x·w,  q = σ′ c (‖x‖² + B²)/l2
 //
-// The left side rises with m. Newton's method finds the root, limited to an interval that contains it (Yu, Huang and
-// Lin 2011). If several lanes ascend at once, σ′, their number, damps the steps (Ma et al. 2015). The intercept is a
-// feature with the value B: a step that moves w by x moves b = w_d by B².
+// The left side increases with m. Newton's method, kept inside a bracket, finds the root (Yu, Huang and Lin 2011). σ′
+// is the number of lanes that ascend in parallel, and damps their steps (Ma et al. 2015). The intercept is a feature
+// with the value B: a step that moves w by x moves b = w_d by B².
 import { exp64, log64 } from '../math';
 import { addRow, dotRow } from './row';
 
-/** Number of rows in a group. Neighbouring rows are read together; within a group they keep the order of the file. */
+/** Rows per group. Neighbouring rows are read together, in file order. */
 const GROUP: i32 = 32;
-/** Largest number of Newton steps for a row. If they are too few, the next pass continues. */
+/** Most Newton steps per row. If they are not enough, the next pass continues. */
 const STEPS: i32 = 20;
 
 /** norms_i ← ‖x_i‖², f64. Returns their sum. */
@@ -33,7 +33,7 @@ export function logistic_norms(count: i32, directory: usize, norms: usize): f64 
   return total;
 }
 
-/** Finds the root m and returns σ(−m). The last step is applied to σ through its slope. */
+/** Finds the root m and returns σ(−m). The last Newton step updates σ linearly, which saves an exp. */
 // @ts-ignore: decorator
 @inline
 function dualAfter(m0: f64, p0: f64, a: f64, q: f64): f64 {
@@ -58,12 +58,12 @@ function dualAfter(m0: f64, p0: f64, a: f64, q: f64): f64 {
 /**
  * Ascends over the groups g = (a·j + c) mod `groups`, for j = first … last − 1, of one lane's `count` rows.
  *
- *   w               (d + 1) f64 of the lane's own; the last one is b
+ *   w               (d + 1) f64, private to the lane; the last one is b
  *   alpha, norms    f64 for each row
  *   inverse, boost  1/l2; B², or 0 without an intercept
  *
- * Adds two numbers to the f64 at `sums`, for the rows as they were before their steps: Σ c (σ(−m₀) − a)²/2h, which is
- * about the duality gap, and Σ c loss.
+ * Adds two f64 to `sums`, both measured before each row's step: Σ c (σ(−m₀) − a)²/2h, which approximates the duality
+ * gap, and Σ c loss.
  */
 export function logistic_ascent(
   first: i32, last: i32, groups: i32, a: i32, c: i32, count: i32, directory: usize, d: i32, c0: f64, c1: f64,

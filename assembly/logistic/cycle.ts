@@ -5,13 +5,13 @@
 // It takes one feature after the other, and keeps the products t = X·Δ up to date (Yuan, Ho and Lin 2012, newGLMNET).
 // A cycle visits each entry of a listed feature twice at most.
 //
-// The places of a partition are 16 bytes: place, starts, entries (assembly/linear/columns.ts) and the records of its
-// rows, which are {t, h}, f64 each.
+// `places` has 16 bytes per partition: the addresses of place, starts, entries (assembly/linear/columns.ts) and of the
+// row records, {t, h} in f64.
 
 /**
- * One cycle over the `count` features in `list`. Features that are 0 and shall stay 0 are removed from the list. w,
- * g, diagonal (Σ h x²) and step (Δ) have an f64 for each feature. Adds the violations of optimality found on the way
- * to the f64 at `sum`. Returns the number of features left in the list.
+ * One cycle over the `count` features in `list`. Features that are 0 and optimal there are removed from the list. w, g,
+ * diagonal (Σ h x²) and step (Δ) have an f64 for each feature. Adds the optimality violations that it meets to the f64
+ * at `sum`. Returns the number of features left in the list.
  */
 export function logistic_cycle(
   count: i32, list: usize, partitions: i32, places: usize, l1: f64, l2: f64, w: usize, g: usize, diagonal: usize,

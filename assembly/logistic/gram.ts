@@ -1,25 +1,25 @@
-// Second moments of chosen features, weighted by the rows' curvature. They are the Hessian of the binary logistic
-// loss on a block of features, and serve the block's subproblem and preconditioners. f32 is precise enough, as the
-// gradients that judge a step are f64.
+// Gram matrix of selected features, weighted by the rows' curvature: the Hessian of the binary logistic loss on a block
+// of features. The block's subproblem and the preconditioners use it. f32 is precise enough, because steps are judged
+// by f64 gradients.
 //
 // A triangle is packed: row a begins at cell a (a + 1)/2.
 //
-// For dense rows, Y is the matrix of √h x, and gemm.ts computes G = YᵀY, some rows of Y and of G at a time. Sparse
-// rows and drawings are added one after the other, which is as fast for them or faster.
+// For dense rows, Y is the matrix of √h x, and gemm.ts computes G = YᵀY, some rows of Y and of G at a time. Sparse rows
+// and mostly blank images are added row by row, which is at least as fast for them.
 import { isDense, openRow, rowColumns, rowValues, valueAt, valuesAt } from '../data';
 import { gemm, gemm_pack } from '../linalg/gemm';
 import { madd } from '../simd';
 
 /**
- * OPEN: number of rows of Y that are multiplied at once. BLOCK: number of rows of G that are computed at once; it is
- * small, as the part above the diagonal is computed in vain.
+ * OPEN: rows of Y multiplied at once. BLOCK: rows of G computed at once; it is small because work above the diagonal is
+ * wasted.
  */
 const OPEN: i32 = 256;
 const BLOCK: i32 = 16;
 
 /**
- * G += YᵀY for `rows` rows of Y. After the room for OPEN rows of Y, there must be room for BLOCK rows of G, the
- * panels, and gemm's work.
+ * G += YᵀY for `rows` rows of Y. The buffer Y must hold OPEN rows, then BLOCK rows of G, the panels, and gemm's
+ * scratch.
  */
 function addProduct(rows: i32, k: i32, rowBytes: usize, Y: usize, G: usize): void {
   const C = Y + <usize>OPEN * rowBytes, panels = C + <usize>BLOCK * rowBytes;
@@ -128,7 +128,7 @@ export function logistic_gram(
   }
 }
 
-/** Adds a row in which all slots occur, so that it can go through the rows of G in order. */
+/** Adds a row that has a value in every slot, so G is updated sequentially. */
 // @ts-ignore: decorator
 @inline
 function addWhole(bytes: usize, weight: f32, x: usize, G: usize): void {
@@ -157,8 +157,8 @@ function addPicked(bytes: usize, weight: f32, x: usize, slots: usize, G: usize):
 }
 
 /**
- * Adds up `parts` triangles in order into the first one; each begins `bytes` bytes after the previous one. Then
- * writes the whole k × k matrix to `out`, with rows of `stride` values that are 0 from cell k on.
+ * Sums `parts` triangles, `bytes` bytes apart, in order into the first one. Then expands it to the full k × k matrix in
+ * `out`, with rows zero-padded to `stride` values.
  */
 export function gram_square(k: i32, parts: i32, bytes: usize, x: usize, stride: i32, out: usize): void {
   const cells = (<usize>k * <usize>(k + 1)) << 1;
@@ -186,7 +186,7 @@ export function gram_square(k: i32, parts: i32, bytes: usize, x: usize, stride: 
   }
 }
 
-/** Copies n f32 values as f64. They may lie in the second half of `out`. */
+/** Converts n f32 values to f64. x may lie in the second half of `out`. */
 export function f32_widen(n: i32, x: usize, out: usize): void {
   let i: usize = 0;
   for (; i + 8 <= <usize>n << 2; i += 8) v128.store(out + (i << 1), f64x2.promote_low_f32x4(v128.load64_zero(x + i)));

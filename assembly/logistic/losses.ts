@@ -1,16 +1,16 @@
-// Losses of linear models whose rows have weights, and those of generalized linear models, in f64: the same sums as
-// those of rows.ts.
+// Losses of linear models with row weights, and of generalized linear models, in f64. The kernels compute the same sums
+// as rows.ts.
 //
 //   F(v) = Σ_i c_i f(y_i, z_i + o_i),  z_i = x_i·v + v_d         c_i: weight of the row; o_i: its offset
 //
-//   LOGISTIC   ln(1 + exp(−y η))                                 y = ±1, c_i also has the weight of the class
-//   HUBER      (y − η)²/2, and beyond δ the line that goes on from it
+//   LOGISTIC   ln(1 + exp(−y η))                                 y = ±1, c_i includes the class weight
+//   HUBER      (y − η)²/2, continued linearly beyond δ
 //   DEVIANCE   half the unit deviance of Tweedie's distributions with mean μ = exp(η) and power p: 1 Poisson, 2 gamma
 //   HINGE      max(0, 1 − y η)²                                  y = 1 for rows of one class, −1 for all others
 //   TUBE       max(0, |y − η| − ε)²
 //
-// All are convex in η with infimum 0, so the duals u = c f′ have a value, f − u (η − o), that bounds the optimum
-// (src/models/linear/logistic/solver/certificate.ts).
+// All are convex in η with infimum 0. So the dual point u = c f′ has a finite value, f − u (η − o), which bounds the
+// optimum (src/models/linear/logistic/solver/certificate.ts).
 import { exp64, log1p64, log64 } from '../math';
 import { addRow, columnsOf, dotRow, pairsOf, valuesOf } from './row';
 
@@ -20,7 +20,7 @@ export const DEVIANCE: i32 = 2;
 export const HINGE: i32 = 3;
 export const TUBE: i32 = 4;
 
-/** A row that moved far counts with less than this share of the curvature of a bound. */
+/** Minimum curvature in the linear part of Huber's loss, as a fraction of the bounding parabola's curvature. */
 const FLAT: f64 = 1e-4;
 
 // @ts-ignore: decorator
@@ -48,8 +48,8 @@ function devianceOf(y: f64, eta: f64, p: f64): f64 {
 }
 
 /**
- * {loss, slope, curvature} of a row to `out`. moved: how far its score is from the last one. Where a loss is straight,
- * its curvature is that of the flattest parabola that touches it and lies above, as in rows.ts.
+ * Writes a row's {loss, slope, curvature} to `out`. moved: how far its score has moved since the last step. Where the
+ * loss is linear, the curvature comes from the flattest tangent parabola above it, as in rows.ts.
  */
 function differentiate(loss: i32, shape: f64, y: f64, eta: f64, moved: f64, out: usize): void {
   let value: f64, slope: f64, bend: f64;
@@ -87,7 +87,10 @@ export function add(cell: usize, value: f64): void {
   store<f64>(cell, load<f64>(cell) + value);
 }
 
-/** sums += {Σ c y, Σ c exp(o)} of `count` rows, y = 0 or 1 of LOGISTIC. weights, offsets: f64 a row; 0: 1, and 0. */
+/**
+ * sums += {Σ c y, Σ c exp(o)} over `count` rows; for LOGISTIC, y is 0 or 1. `weights` (c) and `offsets` (o) hold one
+ * f64 per row, or are 0 for c = 1 and o = 0.
+ */
 export function losses_begin(
   loss: i32, shape: f64, count: i32, directory: usize, weights: usize, offsets: usize, sums: usize,
 ): void {
@@ -99,9 +102,14 @@ export function losses_begin(
 }
 
 /**
- * logistic_evaluate (rows.ts) of any of these losses. shape: δ, p, the class with y = 1, or ε. c0, c1: weights of the classes. Gradients of rows
- * whose slope is negative, as that of class 1 is, are added `apart` bytes behind g. The third sum is the weight of
- * rows of the wrong class, or with HINGE their number, and the seventh is the part of those with negative slopes in the second. work: 2 (d + 16) · 4 bytes, and 32.
+ * Like logistic_evaluate (rows.ts), for any of these losses.
+ *
+ *   shape     δ (HUBER), p (DEVIANCE), the class with y = 1 (HINGE) or ε (TUBE)
+ *   c0, c1    class weights
+ *   apart     rows with a negative slope, such as rows of class 1, add their gradient at g + apart
+ *   sums[2]   total weight of the misclassified rows; for HINGE, their count
+ *   sums[6]   the part of sums[1] that comes from rows with a negative slope
+ *   work      2 (d + 16) · 4 + 32 bytes
  */
 export function losses_evaluate(
   loss: i32, shape: f64, storage: i32, count: i32, directory: usize, d: i32, scale: f32, c0: f64, c1: f64,

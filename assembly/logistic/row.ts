@@ -1,12 +1,9 @@
-// Products of a row of any storage with f64 vectors, for the kernels of binary logistic regression. f32 rows are used
-// where they lie (n = −1). All other rows are n (column, value) pairs.
+// Products of a row of any storage with f64 vectors, for the kernels of binary logistic regression. Dense f32 rows are
+// read in place (n = −1). All other rows are n (column, value) pairs.
 import { STORAGE_F32, STORAGE_U8, unpackDense } from '../data';
 import { high64, hsum64, low64 } from '../simd';
 
-/**
- * Returns the number of a row's pairs, or −1 for a row of f32. Pixels (u8) are unpacked to `work`, 2 (d + 16) · 4
- * bytes.
- */
+/** Returns a row's number of pairs, or −1 for a dense f32 row. Unpacks pixels to `work`: 2 (d + 16) · 4 bytes. */
 // @ts-ignore: decorator
 @inline
 export function pairsOf(storage: i32, entry: usize, d: i32, scale: f32, work: usize): i32 {

@@ -2,7 +2,7 @@
 //
 //   F(v) = Σ_i c_i ln(1 + exp(−y_i z_i)),  z_i = x_i·v + v_d        y_i = −1 for class 0, +1 for class 1
 //   gradient   Σ u_i x_i,      u_i = −c_i y_i a_i,  a_i = σ(−y_i z_i)     c_i: the weight of its class
-//   curvature  Σ h_i x_i x_iᵀ, h_i = c_i a_i (1 − a_i), and more where that misleads: see curvatureOf
+//   curvature  Σ h_i x_i x_iᵀ, h_i = c_i a_i (1 − a_i), raised for misclassified rows: see curvatureOf
 //
 // Vectors over features have d + 1 f64; the last one is for the intercept.
 import { exp64x2, log64 } from '../math';
@@ -25,11 +25,11 @@ function pair(first: f64, second: f64): v128 {
 }
 
 /**
- * Curvatures of two rows for a Newton step. For a row on the wrong side (m < 0) the loss is steep and nearly
- * straight, so that a step with the curvature a (1 − a) goes much too far. Instead, tanh(|m|/2) / 2|m| is the
- * curvature of the flattest parabola that touches the loss at m and lies above it (Jaakkola and Jordan 2000). The
- * further the score of a row has moved since the last step, the more the parabola counts. Near the optimum scores
- * hardly move, and Newton's steps are right.
+ * Curvatures of two rows for a Newton step. For a misclassified row (m < 0) the loss is steep and nearly linear, so a
+ * step with the curvature a (1 − a) overshoots. tanh(|m|/2) / 2|m| is safe: it is the curvature of the flattest
+ * parabola that touches the loss at m and lies above it (Jaakkola and Jordan 2000). The two are blended: the further a
+ * row's score has moved since the last step, the more weight the parabola gets. Near the optimum scores hardly move,
+ * which leaves plain Newton steps.
  */
 // @ts-ignore: decorator
 @inline
@@ -43,15 +43,15 @@ function curvatureOf(m: v128, e: v128, inverse: v128, moved: v128): v128 {
 }
 
 /**
- * Computes losses, slopes and curvatures of up to GROUP rows. `h` has how far each score in `z` has moved, and is
- * overwritten by the curvatures. `u` gets the slopes. Adds to `sums` as described at logistic_evaluate.
+ * Computes losses, slopes and curvatures of up to GROUP rows. On entry `h` holds how far each score in `z` has moved;
+ * on return, the curvatures. `u` gets the slopes. Adds to `sums` as logistic_evaluate describes.
  */
 // @ts-ignore: decorator
 @inline
 function slopesOf(count: i32, directory: usize, c0: f64, c1: f64, z: usize, h: usize, u: usize, sums: usize): void {
   const zero = f64x2.splat(0), one = f64x2.splat(1);
-  // ln Π (1 + e) for each class needs fewer logarithms than Σ ln (1 + e). If all e are tiny, the series is used, as 1
-  // + e would lose their digits.
+  // ln Π (1 + e) for each class needs fewer logarithms than Σ ln (1 + e). If all e are tiny, the series is used,
+  // because 1 + e would lose their digits.
   let factors1 = one, factors0 = one, series = zero, largest = zero;
   let straight = zero, energy = zero, wrong = zero, curvature = zero;
   for (let i = 0; i < count; i += 2) {
@@ -101,10 +101,9 @@ function slopesOf(count: i32, directory: usize, c0: f64, c1: f64, z: usize, h: u
 }
 
 /**
- * Updates `count` rows to the weights w: z ← X·w, h ← the curvatures. Adds the gradients to g; those of class 1 are
- * `apart` bytes after those of class 0. Adds {Σ c loss, Σ c H(a), number of misclassified rows, Σ h} to the f64 at
- * `sums`, where H is the entropy and loss = H − a·m. z, h: count × f64. work: 2 (d + 16) · 4 bytes, and 256 for the
- * slopes of a group.
+ * Evaluates `count` rows at the weights w: z ← X·w, h ← the curvatures. Adds the gradient of class 0 at g, and of class
+ * 1 at g + apart. Adds {Σ c loss, Σ c H(a), number of misclassified rows, Σ h} to the f64 at `sums`, where H is the
+ * entropy and loss = H − a·m. z, h: count × f64. work: 2 (d + 16) · 4 bytes, plus 256 for the slopes of a group.
  */
 export function logistic_evaluate(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, c0: f64, c1: f64,

@@ -1,9 +1,9 @@
-// Violations of optimality of each feature, by which the schedule chooses features.
+// Optimality violations per feature. The schedule uses them to choose features.
 
 /**
  * out_j ← the distance of −(g_j + l2 w_j) from the subdifferential of l1 |w_j|, for d features, f64. For w_j = 0 the
- * limit is `near` ≤ l1 instead of l1, so that features that may soon violate optimality count as well. Their
- * distances also go to `fresh`, f64. Returns the number of these features.
+ * threshold is `near` ≤ l1 instead of l1, so that near violations count too. The positive distances of features with
+ * w_j = 0 are also appended to `fresh` (f64). Returns the length of `fresh`.
  */
 export function logistic_violations(
   d: i32, l1: f64, l2: f64, near: f64, w: usize, g: usize, out: usize, fresh: usize,
@@ -43,8 +43,8 @@ export function logistic_priorities(d: i32, ahead: f64, least: f64, w: usize, ou
 }
 
 /**
- * Lists, as i32, all features with w_j ≠ 0, and up to `most` other features. The violations of these others, in `off`,
- * are at least `least` and not 0. Returns the length of the list.
+ * Lists (i32) all features with w_j ≠ 0, plus up to `most` others whose violation in `off` is positive and at least
+ * `least`. Returns the length of the list.
  */
 export function logistic_pick(d: i32, least: f64, most: i32, w: usize, off: usize, list: usize): i32 {
   let found: usize = 0;
@@ -78,8 +78,8 @@ export function f64_mask(n: i32, mask: usize, x: usize): void {
 }
 
 /**
- * Shortens a step so that no weight changes its sign. A weight that would change its sign becomes 0, and its feature is
- * not free any more. For w_j = 0 the sign in `free` counts. Returns the number of shortened weights.
+ * Clips a step so that no weight changes sign. A weight that would cross 0 stops at 0, and is cleared in `free`. For
+ * w_j = 0 the allowed sign is taken from `free`. Returns the number of clipped weights.
  */
 export function logistic_project(d: i32, free: usize, w: usize, step: usize): i32 {
   let found = 0;

@@ -1,25 +1,29 @@
 // Linear models whose loss is 0 beyond a margin, by dual coordinate ascent, row by row: support vector machines,
 // and regression that ignores errors up to ε.
 //
-//   primal  Σ φ_i(y_i − x_i·w − b) + l2/2 ‖w‖²        φ(s) = c (|s| − ε)₊, or c (|s| − ε)₊²; of classes y = ±1,
+//   primal  Σ φ_i(y_i − x_i·w − b) + l2/2 ‖w‖²        φ(s) = c (|s| − ε)₊, or c (|s| − ε)₊²; for classes y = ±1,
 //                                                     ε = 0, and only errors towards the other class count
 //   dual    Σ (β_i y_i − ε |β_i| − D_i β_i²/2) − l2/2 ‖w‖²,   w = (1/l2) Σ β_i x_i,  Σ β_i = 0
-//           β_i y_i ≥ 0 of classes; |β_i| ≤ c and D = 0, or D = 1/2c of squares
+//           β_i y_i ≥ 0 for classes; |β_i| ≤ c and D = 0, or D = 1/2c for the squared loss
 //
-// A row's β, all else fixed, has a closed form (Hsieh et al. 2008; Ho and Lin 2012). Rows that stay at a bound
-// by more than the worst violation of the pass before leave the list (shrinking). The order of a pass: order.ts.
-// Lanes that ascend at once and the intercept as a feature of value B: as in assembly/logistic/ascent.ts.
+// With all other rows fixed, a row's best β has a closed form (Hsieh et al. 2008; Ho and Lin 2012). Shrinking: a row
+// leaves the active list if its β is optimal at a bound, by a margin above the previous pass's worst violation.
+// order.ts defines the order of a pass. Parallel lanes and the intercept (a feature of value B) work as in
+// assembly/logistic/ascent.ts.
 //
-// A lane's line, f64 cells:
-//   0 rows in the list   1 of these kept   2 worst violation of the pass   3 of the one before
-//   4 Σ of the rows' duality gaps as they were met   5 Σ β   6 random state   7 the same as the pass began
+// `line` is a lane's state, f64 cells:
+//   0  rows in the list                1  rows kept in the list
+//   2  worst violation of this pass    3  worst violation of the previous pass
+//   4  Σ of the rows' duality gaps, each measured before the row's step
+//   5  Σ β                             6  random state             7  random state at the start of the pass
 // and the sums of margin_measure:
-//   8 Σ φ, which margin_ascent also adds, of rows as they were met   9 rows wrong   10 Σ (βy − ε|β|), 11 Σ Dβ²/2, 12 Σ β over β > 0   13, 14, 15 the same over β < 0
+//   8  Σ φ (margin_ascent also adds to it, before each row's step)     9  misclassified rows
+//   10, 11, 12  Σ (βy − ε|β|), Σ Dβ²/2 and Σ β over β > 0              13, 14, 15  the same over β < 0
 import { STORAGE_F32 } from '../data';
 import { addRow, columnsOf, dotRow, pairsOf, valuesOf } from '../logistic/row';
 import { leave, nextRandom, placeOf, rowAt } from './order';
 
-/** A class that no row has: labels are numbers. */
+/** Value of `wanted` for regression: the labels are numbers, not classes. */
 export const NUMBERS: i32 = -1;
 
 // @ts-ignore: decorator
@@ -29,9 +33,7 @@ export function labelOf(entry: usize, wanted: i32): f64 {
   return load<i32>(entry, 12) == wanted ? 1 : -1;
 }
 
-/**
- * out ← c of each row: the c of its class (the common c, where labels are numbers) times its weight; weights 0: 1.
- */
+/** out ← each row's cost c: its class's cost (regression: the one common cost) times its weight, if given. */
 export function margin_costs(
   count: i32, directory: usize, wanted: i32, classes: usize, weights: usize, out: usize,
 ): void {
@@ -41,14 +43,14 @@ export function margin_costs(
   }
 }
 
-/** True if a row is held out, or weighs nothing. */
+/** True if a row is held out or has cost 0. */
 // @ts-ignore: decorator
 @inline
 export function isOut(i: i32, mask: usize, costs: usize): bool {
   return (mask && load<f64>(mask + (<usize>i << 3)) == 0) || load<f64>(costs + (<usize>i << 3)) == 0;
 }
 
-/** The part of the error s that counts. */
+/** The penalized part of the error s: its excess over ε. For classes, only errors towards the other class count. */
 // @ts-ignore: decorator
 @inline
 export function excessOf(s: f64, y: f64, wanted: i32, epsilon: f64): f64 {
@@ -56,7 +58,7 @@ export function excessOf(s: f64, y: f64, wanted: i32, epsilon: f64): f64 {
   return over > 0 && (wanted == NUMBERS || s * y > 0) ? over : 0;
 }
 
-/** Bounds of β, of a row with label y. */
+/** Upper bound of β for a row with label y; `lowOf` gives the lower bound. */
 // @ts-ignore: decorator
 @inline
 function highOf(y: f64, c: f64, wanted: i32, squared: i32): f64 {
@@ -69,7 +71,7 @@ function lowOf(y: f64, c: f64, wanted: i32, squared: i32): f64 {
   return wanted == NUMBERS || y < 0 ? (squared ? -1e300 : -c) : 0;
 }
 
-/** Slope of the dual by β; below 0, β is optimal at its bound, with this margin. */
+/** The dual's steepest feasible slope in β. A negative value means that β is optimal at a bound, by that margin. */
 // @ts-ignore: decorator
 @inline
 function violationOf(g: f64, beta: f64, low: f64, high: f64, epsilon: f64): f64 {
@@ -79,7 +81,7 @@ function violationOf(g: f64, beta: f64, low: f64, high: f64, epsilon: f64): f64 
 }
 
 /**
- * norms_i ← ‖x_i‖² of `count` rows; adds {Σ ‖x‖², Σ of labels that are numbers} to the two f64 at `sums`.
+ * norms_i ← ‖x_i‖² for `count` rows. Adds Σ ‖x‖² and, for regression, Σ y to the two f64 at `sums`.
  * work: 2 (d + 16) · 4 bytes, here and below.
  */
 export function margin_open(
@@ -104,9 +106,13 @@ export function margin_open(
 }
 
 /**
- * Ascends over steps [first, last) of a pass over the list: see order.ts. wanted: the class with y = 1, or −1 where
- * labels are numbers. costs: c of each row, f64, here and below. inverse: 1/l2. boost: B², 0 without an intercept. beta, norms: f64
- * a row. w: (d + 1) f64, at its end b.
+ * Runs steps [first, last) of an ascent pass over the list (see order.ts).
+ *
+ *   wanted           the class with y = 1, or NUMBERS for regression
+ *   costs            c, one f64 per row (here and below)
+ *   inverse, boost   1/l2; B², or 0 without an intercept
+ *   beta, norms      one f64 per row
+ *   w                (d + 1) f64; the last one is b
  */
 export function margin_ascent(
   first: i32, last: i32, groups: i32, group: i32, hop: i32, start: i32, mixed: i32, storage: i32, directory: usize, d: i32,
@@ -167,10 +173,12 @@ export function margin_ascent(
 }
 
 /**
- * Scores `count` rows with w and adds up the terms of the primal and the dual. mask: f64 a row, or 0 for none; rows
- * with a mask of 0 are held out, and only their scores are wanted: f32 at `scores` every `stride` bytes. Other rows
- * that do not hold by more than the line's limit go to the list, from place `listed` on; returns its new length.
- * side: the sign of the β whose Σ β x goes to e, d f64; 0: of none.
+ * Scores `count` rows with w, and adds up the terms of the primal and the dual. Appends the rows that shrinking would
+ * keep to `list`, from index `listed` on, and returns its new length.
+ *
+ *   mask   one f64 per row, or 0 for no mask. A row with mask 0 is held out: it only gets a score, written as f32
+ *          to `scores` with a stride of `stride` bytes
+ *   side   rows whose β has this sign add β x to e (d f64); 0: no row does
  */
 export function margin_measure(
   storage: i32, first: i32, count: i32, directory: usize, d: i32, scale: f32, wanted: i32, squared: i32,
@@ -216,7 +224,7 @@ export function weights_round(n: i32, x: usize, out: usize): void {
   for (let i: usize = 0; i < <usize>n << 3; i += 8) store<f64>(out + i, <f64><f32>load<f64>(x + i));
 }
 
-/** `count` cells of each row, f64 to f32; strides in bytes. */
+/** Converts the first `count` values of each row from f64 to f32. Strides are in bytes. */
 export function weights_narrow(
   rows: i32, count: i32, xStride: i32, x: usize, outStride: i32, out: usize,
 ): void {
@@ -232,8 +240,8 @@ export function weights_narrow(
 }
 
 /**
- * out ← weights W (d × K f32) and intercepts b (K f32, or 0) for scores z that are mapped to zᵀM + m. map: M and m,
- * (K + 1) × K f32; out: (d + 1) × K f32.
+ * Folds the affine map z → zᵀM + m of the scores into the weights W (d × K f32) and intercepts b (K f32, or 0). `map`
+ * holds M and then m, (K + 1) × K f32. `out` gets the new W and then b, (d + 1) × K f32.
  */
 export function weights_map(d: i32, K: i32, w: usize, b: usize, map: usize, out: usize): void {
   const bytes = <usize>K << 2;

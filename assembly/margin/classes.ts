@@ -1,18 +1,18 @@
-// One margin for all classes (Crammer and Singer 2001) by dual coordinate ascent, a row with all classes at once.
+// Multiclass SVM (Crammer and Singer 2001) by dual coordinate ascent. A step updates all classes of one row.
 //
 //   primal  Σ c_i max_k (z_ik + [k ≠ y_i] − z_iy) + l2/2 ‖W‖²          z = Wᵀx + b
 //   dual    Σ (c_i − α_iy) − l2/2 ‖W‖²,   W = (1/l2) Σ x_i (c_i e_y − α_i)ᵀ,  α_i ≥ 0, Σ_k α_ik = c_i
 //
-// A row's α, all else fixed, is the point of that simplex nearest to α + u/q, u_k = z_k + [k ≠ y] and q = ‖x‖²/l2.
-// Lists, lines, lanes and the intercept: as in ascent.ts; cell 10 of a line is Σ (c − α_y). Most classes never come
-// near most rows: they are left out (simplex.ts) until a measure takes them in again, and the few others are scored
-// one by one.
+// With all other rows fixed, a row's best α is the projection of α + u/q onto that simplex, where u_k = z_k + [k ≠ y]
+// and q = ‖x‖²/l2. `list`, `line`, lanes and the intercept work as in ascent.ts; cell 10 of `line` is Σ (c − α_y). For
+// most rows, most classes score far too low to matter. They are deactivated for that row (simplex.ts) until
+// classes_measure reactivates them, and the few active classes are scored individually.
 import { addGradient, scores } from '../models/row-products';
 import { openRow, rowColumns, rowValues } from '../data';
 import { leave, nextRandom, placeOf, rowAt } from './order';
 import { gapOf, LEAST, leastInUse, leaveOut, OUT, project, takeIn, thresholdOf, withMargins } from './simplex';
 
-/** counts[target] += the row's weight, f64; weights 0: 1. */
+/** counts[target] += the row's weight (f64), or 1 if `weights` is 0. */
 export function classes_count(count: i32, directory: usize, weights: usize, counts: usize): void {
   for (let i = 0; i < count; i++) {
     const cell = counts + (<usize>load<i32>(directory + (<usize>i << 4), 12) << 3);
@@ -20,7 +20,7 @@ export function classes_count(count: i32, directory: usize, weights: usize, coun
   }
 }
 
-/** α ← c e_y: W is 0. costs: c of each row, here and below. */
+/** Initializes α ← c e_y, which corresponds to W = 0. costs: c for each row, here and below. */
 export function classes_begin(
   count: i32, directory: usize, K: i32, rowBytes: i32, costs: usize, alpha: usize,
 ): void {
@@ -31,7 +31,7 @@ export function classes_begin(
   }
 }
 
-/** W += x uᵀ: class by class where few have changed, as most rows are about a few. */
+/** W += x uᵀ. Goes class by class if few classes have changed, which is the usual case. */
 // @ts-ignore: decorator
 @inline
 function addChanges(n: i32, columns: usize, values: usize, K: i32, changed: i32, u: usize, w: usize, bytes: usize): void {
@@ -49,7 +49,7 @@ function addChanges(n: i32, columns: usize, values: usize, K: i32, changed: i32,
   }
 }
 
-/** Places of the classes that are in, in bytes of a row, to `places`; returns how many there are. */
+/** Writes the byte offsets of a row's active classes to `places`. Returns their count. */
 // @ts-ignore: decorator
 @inline
 function classesIn(K: i32, alpha: usize, places: usize): i32 {
@@ -61,7 +61,7 @@ function classesIn(K: i32, alpha: usize, places: usize): i32 {
   return <i32>((to - places) >> 2);
 }
 
-/** u ← scores of `count` classes, four at a time. places: room for three more. */
+/** u ← scores of the `count` classes in `places`, four at a time. `places` needs room for three more. */
 // @ts-ignore: decorator
 @inline
 function scoreFew(
@@ -86,7 +86,7 @@ function scoreFew(
   }
 }
 
-/** W += x uᵀ for a few classes, α from `few` back to the row's own; the intercepts move by `boost`. */
+/** W += x uᵀ and bias += boost · u for the classes in `places`. Copies their α from `few` back to `alpha`. */
 // @ts-ignore: decorator
 @inline
 function addFew(
@@ -106,8 +106,8 @@ function addFew(
 }
 
 /**
- * As margin_ascent. w: (d + 1) rows, the last for the intercepts. work: rows of scores, of α and of places, a vector of
- * 32 bytes behind each, and 2 (d + 16) · 4 bytes.
+ * Like margin_ascent. w: d + 1 rows, the last for the intercepts. work: three buffers of rowBytes + 32 bytes (scores,
+ * α, class offsets), then 2 (d + 16) · 4 bytes.
  */
 export function classes_ascent(
   first: i32, last: i32, groups: i32, group: i32, hop: i32, start: i32, mixed: i32, storage: i32, directory: usize, d: i32,
@@ -158,7 +158,7 @@ export function classes_ascent(
       }
       met += gapOf(own, most, u, a);
       leaveOut(own, y, least - limit, u, a);
-      // Rows that are all but 0 go to one class, as far as sums of α are exact.
+      // The floor is for rows near 0: their α moves to one class, but the sum of α stays accurate.
       const q = max<f64>(share * (load<f64>(norms + (<usize>row << 3)) + boost), 1e-7 / c);
       if (violation > 1e-12) {
         worst = max<f64>(worst, violation);
@@ -176,7 +176,7 @@ export function classes_ascent(
   store<f64>(line, <f64>random, 48);
 }
 
-/** As margin_measure; off (K f64) += Σ_i (c_i e_y − α_i), which is 0 at an optimum with intercepts. */
+/** Like margin_measure. Also off (K f64) += Σ_i (c_i e_y − α_i), which is 0 at an optimum with intercepts. */
 export function classes_measure(
   storage: i32, first: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, rowBytes: i32,
   costs: usize, mask: usize, alpha: usize, w: usize, line: usize, listed: i32, list: usize, off: usize,

@@ -1,22 +1,22 @@
-// Models with a margin by an interior point method: where columns are few, Newton's steps need only their second
-// moments, for any scale of the columns. Formulas of the loss: ascent.ts.
+// Interior point method for SVMs and ε-insensitive regression, for data with few columns. Its Newton steps need only
+// the Gram matrix, and do not depend on the scale of the columns. ascent.ts defines the loss.
 //
-// A side of a row is where its error costs: σ = y of classes, σ = ±1 of numbers; β = Σ σα, α ≥ 0. With the error
-// t = σ(y − z) − ε, its slack s and its excess ξ:
+// A side is a direction σ in which a row's error is penalized. Classification has one side, σ = y; regression has two,
+// σ = ±1. β = Σ σα with α ≥ 0. With the error t = σ(y − z) − ε, its slack s and its excess ξ:
 //
 //   s − ξ = −t        αs = μ, (c − α)ξ = μ, and μ falls to 0        l2 w = Σ βx, Σ β = 0
 //
 // A step changes z by q = x·Δw + Δb, and each α by θ (m/α − n/(c − α) + t − σq), with θ = 1/(s/α + ξ/(c − α)). So
 // Δw solves (l2 I + Σ θxxᵀ) Δw = Σ (β + …) x − l2 w, for any m and n with the same matrix (Ferris and Munson 2002).
-// A first step, towards m = n = 0, predicts its own products Δα Δs and Δα Δξ; the final step corrects for them: m =
-// μ − Δα Δs, n = μ + Δα Δξ (Mehrotra 1992).
+// Predictor-corrector (Mehrotra 1992): the predictor step aims at m = n = 0, and estimates Δα Δs and Δα Δξ. The
+// corrector step, which is the one taken, aims at m = μ − Δα Δs and n = μ + Δα Δξ.
 //
-// Three f64 a side, α, s and ξ, one side of classes, two of numbers; and of each row z and both steps' q.
+// `sides` holds three f64 per side: α, s and ξ. `z` holds three per row: z, the predictor's q and the corrector's q.
 import { addOuter } from '../linalg/gram';
 import { openRow, rowColumns, rowValues } from '../data';
 import { isOut, labelOf, NUMBERS } from './ascent';
 
-/** θ of a side. */
+/** θ = 1/(s/α + ξ/(c − α)) for one side. */
 // @ts-ignore: decorator
 @inline
 function thetaOf(side: usize, c: f64): f64 {
@@ -24,28 +24,28 @@ function thetaOf(side: usize, c: f64): f64 {
   return 1 / (load<f64>(side, 8) / alpha + load<f64>(side, 16) / (c - alpha));
 }
 
-/** Change of α by the first step. */
+/** Δα of the predictor step. */
 // @ts-ignore: decorator
 @inline
 function foretold(theta: f64, t: f64, q: f64): f64 {
   return theta * (t - q);
 }
 
-/** m: the target of αs, where the first step changes α by `change`. */
+/** m, the corrector's target for αs. change: the predictor's Δα. */
 // @ts-ignore: decorator
 @inline
 function aimOf(side: usize, mu: f64, change: f64): f64 {
   return mu + change * load<f64>(side, 8) * (1 + change / load<f64>(side));
 }
 
-/** n: the same of (c − α)ξ. */
+/** n, the corrector's target for (c − α)ξ. */
 // @ts-ignore: decorator
 @inline
 function otherAimOf(side: usize, c: f64, mu: f64, change: f64): f64 {
   return mu - change * load<f64>(side, 16) * (1 - change / (c - load<f64>(side)));
 }
 
-/** x·w + w_d over pairs. */
+/** x·w + w_d for a row of n (column, value) pairs. */
 // @ts-ignore: decorator
 @inline
 export function scoreOf(n: i32, columns: usize, values: usize, d: i32, w: usize): f64 {
@@ -56,7 +56,7 @@ export function scoreOf(n: i32, columns: usize, values: usize, d: i32, w: usize)
   return sum;
 }
 
-/** Sides on the central path at the scores of w. delta: the margin that errors have to exceed. */
+/** Initializes the sides on the central path, at the scores of w. delta: the smaller of the initial s and ξ. */
 export function interior_begin(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, wanted: i32, epsilon: f64,
   costs: usize, w: usize, delta: f64, sides: usize, z: usize, work: usize,
@@ -79,8 +79,9 @@ export function interior_begin(
 }
 
 /**
- * Takes `step` of the last step, which went to `mu`, and adds up the system of the next: G, lower triangle of
- * (d + 1)² f64, += Σ θxxᵀ and r += Σ (β + …) x of the first step, x with a 1 behind it. mask: as in margin_measure.
+ * Applies the previous corrector step (length `step`, target `mu`), then accumulates the next system: G += Σ θxxᵀ and
+ * the predictor's r += Σ (β + …) x. x has a 1 appended for the intercept. G: lower triangle of (d + 1)² f64. mask: as
+ * in margin_measure.
  */
 export function interior_system(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, wanted: i32, epsilon: f64,
@@ -103,14 +104,14 @@ export function interior_system(
   }
 }
 
-/** The row's pairs at `work`, with (d, 1) behind them; returns how many. */
+/** Writes the row's pairs to `work`, and appends (d, 1) for the intercept. Returns their count. */
 // @ts-ignore: decorator
 @inline
 export function openPairs(storage: i32, entry: usize, d: i32, scale: f32, work: usize): i32 {
   const n = openRow(storage, entry, d, scale, work), values = work + (<usize>(d + 16) << 2);
   if (rowColumns(storage, entry, work) != work) {
     const from = rowColumns(storage, entry, work), to = rowValues(storage, entry, d, work);
-    // A few vectors: memory.copy would take as long for its call alone. There is room for 16 more.
+    // Rows are short, so a loop beats the call overhead of memory.copy. `work` has room for the overshoot.
     for (let at: usize = 0; at < <usize>n << 2; at += 16) {
       v128.store(work + at, v128.load(from + at));
       v128.store(values + at, v128.load(to + at));
@@ -121,7 +122,7 @@ export function openPairs(storage: i32, entry: usize, d: i32, scale: f32, work: 
   return n + 1;
 }
 
-/** out += a·x over pairs. */
+/** out += a·x for a row of n (column, value) pairs. */
 // @ts-ignore: decorator
 @inline
 export function addTo(n: i32, columns: usize, values: usize, a: f64, out: usize): void {
@@ -131,7 +132,7 @@ export function addTo(n: i32, columns: usize, values: usize, a: f64, out: usize)
   }
 }
 
-/** Takes `step` of the step of a row. */
+/** Applies the corrector step to one row, with step length `step`. */
 function moveRow(
   y: f64, c: f64, wanted: i32, epsilon: f64, step: f64, mu: f64, sides: usize, z: usize,
 ): void {
@@ -152,9 +153,12 @@ function moveRow(
 }
 
 /**
- * Adds six f64 for a step of one side to those at `sums`: the largest share of itself that a value would lose, then
- * Σ, slope and curvature of the products αs and (c − α)ξ along the step, and their number. Behind them, the loss
- * before the step: t is the side's error.
+ * Accumulates six f64 in `sums` for the step of one side:
+ *
+ *   0       the largest relative decrease of α, s, c − α or ξ
+ *   1 … 3   value, slope and curvature of αs + (c − α)ξ along the step
+ *   4       the number of these products
+ *   5       the loss before the step; t is the side's error
  */
 // @ts-ignore: decorator
 @inline
@@ -175,8 +179,8 @@ function measureSide(
 }
 
 /**
- * Scores the first step w. To r and behind it, d + 1 f64 each: the terms that the right side of the system has in
- * addition for the second step, and those for each μ.
+ * Evaluates the predictor step w on each row. Accumulates the corrector's extra right-hand side in r, as two vectors of
+ * d + 1 f64: the constant part, then the coefficient of μ.
  */
 export function interior_foretell(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, wanted: i32, epsilon: f64,
@@ -203,7 +207,7 @@ export function interior_foretell(
   }
 }
 
-/** Scores the step w that is taken next, which goes to mu. */
+/** Evaluates the corrector step w, with target mu, on each row: stores q, and adds to `sums` as measureSide does. */
 export function interior_step(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, wanted: i32, epsilon: f64,
   costs: usize, mask: usize, mu: f64, w: usize, sides: usize, z: usize, sums: usize, work: usize,
@@ -228,7 +232,7 @@ export function interior_step(
   }
 }
 
-/** Takes the last step; β of each row to `beta`, and Σ βx with a 1 behind x to r. */
+/** Applies the final step, writes each row's β to `beta`, and adds Σ βx to r. x has a 1 appended. */
 export function interior_end(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, wanted: i32, epsilon: f64,
   costs: usize, mask: usize, step: f64, mu: f64, sides: usize, z: usize, beta: usize, r: usize, work: usize,

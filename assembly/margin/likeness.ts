@@ -1,20 +1,19 @@
-// Rows as their likeness to some points, for support vector machines with a Gaussian kernel:
+// Nyström features for SVMs with a Gaussian kernel: a row is represented by its similarity to m landmark points l.
 //
 //   k(x, l) = exp(−γ ‖x − l‖²)        K_ij = k(l_i, l_j) = L Lᵀ        φ(x) = L⁻¹ (k(x, l_1), …, k(x, l_m))
 //
-// Products of φ are those of the kernel as far as the points tell (Williams and Seeger 2001), so a linear machine on φ is
-// one of the kernel.
+// φ(x)·φ(x′) approximates k(x, x′) (Williams and Seeger 2001), so a linear SVM on φ approximates the kernel SVM.
 import { exp4 } from '../math';
 import { square } from '../models/neighbours';
 
-/** out_i ← ‖x_i‖² of `count` rows of d f32. */
+/** out_i ← ‖x_i‖² for `count` rows of d f32. */
 export function rows_squares(count: i32, d: i32, rows: usize, out: usize): void {
   for (let i: usize = 0; i < <usize>count; i++) store<f32>(out + (i << 2), square(d, rows + i * (<usize>d << 2)));
 }
 
 /**
- * z ← k(x, l) of `count` rows x of d f32, from their products with m points, whose squares are `norms` (padded to 4).
- * Rows of z have rowBytes bytes, 0 beyond m.
+ * z ← k(x, l) for `count` rows x of d f32 and m landmarks l. On entry z holds the products x·l. norms: ‖l‖², padded to
+ * a multiple of 4. Rows of z have rowBytes bytes, and are 0 from column m on.
  */
 export function rows_likeness(
   count: i32, d: i32, m: i32, gamma: f32, rows: usize, norms: usize, rowBytes: usize, z: usize,
@@ -30,7 +29,7 @@ export function rows_likeness(
   }
 }
 
-/** out (n × n f32, rows of rowBytes bytes) ← L⁻¹ of a lower triangle (n × n f64). work: n f64. */
+/** out (n × n f32, row stride rowBytes) ← L⁻¹, for a lower triangular L (n × n f64). work: n f64. */
 export function triangle_inverse(n: i32, L: usize, rowBytes: usize, out: usize, work: usize): void {
   const bytes = <usize>n << 3;
   memory.fill(out, 0, <usize>n * rowBytes);

@@ -1,17 +1,17 @@
-// Models with a margin whose loss is squared, by Newton's method: where columns are few, its steps need only second
-// moments, for any scale of the columns. Formulas of the loss: ascent.ts.
+// Newton's method for margin models with a squared loss. For data with few columns, its steps need only the Gram
+// matrix, and do not depend on the scale of the columns. ascent.ts defines the loss.
 //
-//   gradient   l2 w − Σ βx      β = 2c (|y − z| − ε) with the sign of y − z, of the rows whose error counts
-//   Hessian    l2 I + Σ 2c xxᵀ  over these rows: a step ends at the optimum if they stay the same. Where columns are
-//              many, it is only needed in products with vectors: logistic/rows.ts
+//   gradient   l2 w − Σ βx      β = 2c (|y − z| − ε) with the sign of y − z, over the rows with a positive loss
+//   Hessian    l2 I + Σ 2c xxᵀ  over the same rows; one step reaches the optimum if this set does not change.
+//              With many columns, only Hessian-vector products are computed: logistic/rows.ts
 //
-// Two f64 a row, 24 bytes apart: its score z, and the change of it by a step, q.
+// `z` holds two f64 per row, with a stride of 24 bytes: the score z, and q, its change by a full step.
 import { addOuter } from '../linalg/gram';
 import { openRow, rowColumns, rowValues } from '../data';
 import { excessOf, labelOf } from './ascent';
 import { addTo, openPairs, scoreOf } from './interior';
 
-/** q ← x·w + w_d. first: of the first point, which is a step from z = 0. */
+/** q ← x·w + w_d. `first` also sets z ← 0: the starting point is treated as a step from 0. */
 export function newton_score(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, first: i32, w: usize, z: usize, work: usize,
 ): void {
@@ -24,9 +24,9 @@ export function newton_score(
 }
 
 /**
- * Takes `step` of the step, and adds up the system of the next: G, lower triangle of (d + 1)² f64, += Σ 2c xxᵀ and
- * r += Σ βx, x with a 1 behind it; the loss to `sums`, β to `beta`. mask: as in margin_measure. G 0: where columns are
- * many, the rows' 2c go to `h` instead, for products with the Hessian.
+ * Applies the step with length `step`, then accumulates the next system: G += Σ 2c xxᵀ and r += Σ βx, where x has a 1
+ * appended. Adds the loss to `sums`, and writes β to `beta`. G: lower triangle of (d + 1)² f64. If G is 0 (many
+ * columns), each row's 2c goes to `h` instead, for Hessian-vector products. mask: as in margin_measure.
  */
 export function newton_system(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, wanted: i32, epsilon: f64, costs: usize,
@@ -54,7 +54,7 @@ export function newton_system(
   store<f64>(sums, load<f64>(sums) + loss);
 }
 
-/** Adds slope and curvature of the loss at `step` of the step to the two f64 at `sums`. */
+/** For the line search: adds the loss's slope and curvature at step length `step` to the two f64 at `sums`. */
 export function newton_line(
   count: i32, directory: usize, wanted: i32, epsilon: f64, costs: usize, mask: usize, step: f64, z: usize, sums: usize,
 ): void {

@@ -1,13 +1,13 @@
 // The order in which an ascent goes through its list of rows.
 //
-//   steps    groups of rows that lie together, the group (hop·j + start) mod groups at step j: a new order each pass
-//   rows     those of a group as they lie, which memory is twice as fast for; or `mixed`, where that order takes too
-//            many passes: up to four times as many if all rows share a few columns
-//   marked   a row that leaves the list is GONE, until list_close has moved the others together
+//   groups   are runs of adjacent rows. Step j visits group (hop·j + start) mod groups: a new order in each pass
+//   rows     of a group are visited in memory order, which is twice as fast, or shuffled (`mixed`). Memory order
+//            can take up to four times as many passes if all rows share a few columns
+//   GONE     marks a row that has left the list, until list_close compacts the list
 
 const GONE: i32 = -1;
 
-/** The next of xorshift32. */
+/** One step of xorshift32. */
 // @ts-ignore: decorator
 @inline
 export function nextRandom(state: u32): u32 {
@@ -16,14 +16,14 @@ export function nextRandom(state: u32): u32 {
   return state ^ (state << 5);
 }
 
-/** Place of the group of step j on the list. */
+/** List index of the first row in the group of step j. */
 // @ts-ignore: decorator
 @inline
 export function placeOf(j: i32, groups: i32, group: i32, hop: i32, start: i32): i32 {
   return <i32>((<u64>hop * <u64>j + <u64>start) % <u64>groups) * group;
 }
 
-/** The row at place s; mixed: one of those at [s, end), which changes places with it. */
+/** The row at list index s. If `mixed`, a random row of [s, end) is first swapped to s. */
 // @ts-ignore: decorator
 @inline
 export function rowAt(s: i32, end: i32, mixed: i32, random: u32, list: usize): i32 {
@@ -36,14 +36,14 @@ export function rowAt(s: i32, end: i32, mixed: i32, random: u32, list: usize): i
   return row;
 }
 
-/** The row at place s leaves the list. */
+/** Marks the row at list index s as removed. */
 // @ts-ignore: decorator
 @inline
 export function leave(s: i32, list: usize): void {
   store<i32>(list + (<usize>s << 2), GONE);
 }
 
-/** Moves the rows of a list of `size` places together; returns how many there are. */
+/** Compacts a list of `size` entries by dropping those marked GONE. Returns the new length. */
 export function list_close(size: i32, list: usize): i32 {
   let to = list;
   for (let at = list, end = list + (<usize>size << 2); at < end; at += 4) {

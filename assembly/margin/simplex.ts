@@ -1,10 +1,11 @@
-// A row's α in its simplex, α ≥ 0 and Σ α = c, with the scores u of the same classes: K f64 each, padded to two.
-// Classes that score far below those in use are left out: α is OUT, which stands for 0. No step could raise theirs.
+// Operations on a row's α, which lies in the simplex α ≥ 0, Σ α = c, and on its class scores u. Each has K f64, padded
+// to an even count. A class that scores far below the classes with α > 0 is deactivated, since no step would raise its
+// α. Its α is then stored as OUT, which stands for 0.
 import { hsum64 } from '../simd';
 
 export const OUT: f64 = -1;
 
-/** Less than all scores: the padding of a row of them. */
+/** Lower than any score. Pads a row of scores. */
 export const LEAST: f64 = -1e300;
 
 // @ts-ignore: decorator
@@ -13,7 +14,7 @@ function largerLane(v: v128): f64 {
   return max<f64>(f64x2.extract_lane(v, 0), f64x2.extract_lane(v, 1));
 }
 
-/** z ← z + [k ≠ y]; returns the largest of the classes other than y. */
+/** z_k ← z_k + [k ≠ y]. Returns the largest z_k with k ≠ y. */
 // @ts-ignore: decorator
 @inline
 export function withMargins(K: i32, bytes: usize, y: usize, z: usize): f64 {
@@ -43,7 +44,7 @@ export function leastInUse(bytes: usize, u: usize, alpha: usize): f64 {
   return min<f64>(f64x2.extract_lane(least, 0), f64x2.extract_lane(least, 1));
 }
 
-/** Σ α (most − u): the excess of the row's loss over the bound by its α. */
+/** Σ α (most − u): the row's duality gap. */
 // @ts-ignore: decorator
 @inline
 export function gapOf(bytes: usize, most: f64, u: usize, alpha: usize): f64 {
@@ -56,7 +57,7 @@ export function gapOf(bytes: usize, most: f64, u: usize, alpha: usize): f64 {
   return hsum64(gap);
 }
 
-/** u ← α + factor u, and of that the θ with Σ_k (u_k − θ)₊ = c, from below: Newton's method ends exactly there. */
+/** u ← α + factor u. Returns the θ with Σ_k (u_k − θ)₊ = c; Newton's method from below finds it exactly. */
 // @ts-ignore: decorator
 @inline
 export function thresholdOf(K: i32, bytes: usize, c: f64, factor: f64, alpha: usize, u: usize): f64 {
@@ -84,7 +85,7 @@ export function thresholdOf(K: i32, bytes: usize, c: f64, factor: f64, alpha: us
   return theta;
 }
 
-/** α ← (u − θ)₊, and u ← share (α before − α now); returns how many classes change. */
+/** α ← (u − θ)₊, and u ← share (old α − new α). Returns the number of classes that changed. */
 // @ts-ignore: decorator
 @inline
 export function project(bytes: usize, theta: f64, share: f64, alpha: usize, u: usize): i32 {
@@ -100,7 +101,7 @@ export function project(bytes: usize, theta: f64, share: f64, alpha: usize, u: u
   return <i32>hsum64(changed);
 }
 
-/** Leaves out the classes with α = 0 and a score below `bound`, but for the row's own at y. */
+/** Deactivates the classes with α = 0 and a score below `bound`, except the row's own class y. */
 // @ts-ignore: decorator
 @inline
 export function leaveOut(bytes: usize, y: usize, bound: f64, u: usize, alpha: usize): void {
@@ -113,7 +114,7 @@ export function leaveOut(bytes: usize, y: usize, bound: f64, u: usize, alpha: us
   store<f64>(alpha + y, own);
 }
 
-/** Takes all classes in again. */
+/** Reactivates all classes. */
 // @ts-ignore: decorator
 @inline
 export function takeIn(bytes: usize, alpha: usize): void {

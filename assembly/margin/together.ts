@@ -1,21 +1,21 @@
-// One margin for all classes by an interior point method: where columns are few, Newton's steps need only their second
-// moments, for any scale of the columns. Formulas of the loss: classes.ts.
+// Interior point method for the multiclass SVM, for data with few columns. Its Newton steps need only Gram matrices,
+// and do not depend on the scale of the columns. classes.ts defines the loss.
 //
-// ξ is a bound of a row's u_k = z_k + [k ≠ y], with the slacks s_k = ξ − u_k > 0:
+// ξ is an upper bound on a row's u_k = z_k + [k ≠ y], with the slacks s_k = ξ − u_k > 0:
 //
 //   α_k s_k = μ, Σ α = c, and μ falls to 0        l2 W = Σ x (c e_y − α)ᵀ
 //
 // A step changes z by q = ΔWᵀx, and α by a + Mq with M = diag D − DDᵀ/T, D_k = α_k/s_k, T = Σ D. So ΔW solves
-// l2 ΔW + Σ x (Mq)ᵀ = Σ x (c e_y − α − a)ᵀ − l2 W. As in interior.ts a first step, towards αs = 0, predicts its own
-// products Δα Δs, for which the final step corrects: αs = m, m = μ − Δα Δs.
+// l2 ΔW + Σ x (Mq)ᵀ = Σ x (c e_y − α − a)ᵀ − l2 W. As in interior.ts, a predictor step aims at αs = 0 and estimates
+// Δα Δs. The corrector step aims at αs = m = μ − Δα Δs.
 //
-// Of each row: α, K f64 padded to two; ξ; and z with both steps' q, three rows like α.
+// Stored per row: α (K f64, padded to an even count); ξ; and three vectors like α: z, predictor q and corrector q.
 import { addOuter } from '../linalg/gram';
 import { addGradient, scores } from '../models/row-products';
 import { isOut } from './ascent';
 import { openPairs } from './interior';
 
-/** Behind each row of f64 in `work`. */
+/** Padding after each f64 buffer in `work`, in bytes. */
 const BESIDE: usize = 32;
 
 // @ts-ignore: decorator
@@ -24,7 +24,7 @@ function slackOf(xi: f64, z: usize, y: usize, k: usize): f64 {
   return xi - load<f64>(z + k) - f64(k != y);
 }
 
-/** Change of ξ by a step that changes z by q and leads to αs = m; m 0: to 0. `end`: bytes of K f64. */
+/** Δξ of a step that changes z by q and aims at αs = m (at 0 if the pointer m is 0). `end`: bytes of K f64. */
 function boundChange(end: usize, y: usize, c: f64, xi: f64, alpha: usize, z: usize, q: usize, m: usize): f64 {
   let total: f64 = 0, sum = -c;
   for (let k: usize = 0; k < end; k += 8) {
@@ -36,7 +36,7 @@ function boundChange(end: usize, y: usize, c: f64, xi: f64, alpha: usize, z: usi
   return sum / total;
 }
 
-/** m ← μ − Δα Δs of the first step, which changes z by q. */
+/** m ← μ − Δα Δs, with Δα and Δs from the predictor step, which changes z by q. */
 function aim(end: usize, y: usize, c: f64, xi: f64, alpha: usize, z: usize, q: usize, mu: f64, m: usize): void {
   const bound = boundChange(end, y, c, xi, alpha, z, q, 0);
   for (let k: usize = 0; k < end; k += 8) {
@@ -45,7 +45,7 @@ function aim(end: usize, y: usize, c: f64, xi: f64, alpha: usize, z: usize, q: u
   }
 }
 
-/** Takes `step` of the step of a row. */
+/** Applies the corrector step to one row, with step length `step`. */
 function move(end: usize, y: usize, c: f64, step: f64, mu: f64, at: usize, alpha: usize, z: usize, bytes: usize, m: usize): void {
   const xi = load<f64>(at), q = z + 2 * bytes;
   aim(end, y, c, xi, alpha, z, z + bytes, mu, m);
@@ -59,7 +59,7 @@ function move(end: usize, y: usize, c: f64, step: f64, mu: f64, at: usize, alpha
   store<f64>(at, xi + step * bound);
 }
 
-/** Rows on the central path at the scores of W. delta: the slack of their largest score. */
+/** Initializes the rows on the central path, at the scores of W. delta: the slack of a row's largest score. */
 export function together_begin(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, rowBytes: i32, costs: usize, mask: usize,
   w: usize, delta: f64, alpha: usize, bounds: usize, z: usize, work: usize,
@@ -80,9 +80,11 @@ export function together_begin(
 }
 
 /**
- * Takes `step` of the last step, which went to `mu`, and adds up the system of the next: the blocks of G, of classes
- * k ≥ l one behind the other and each the lower triangle of (d + 1)² f64, += Σ M_kl xxᵀ, and r, rows like W, += Σ x
- * (c e_y − α − a)ᵀ of the first step, x with a 1 behind it.
+ * Applies the previous corrector step (length `step`, target `mu`), then accumulates the next system. x has a 1
+ * appended for the intercept.
+ *
+ *   G_kl += Σ M_kl xxᵀ              consecutive blocks for classes k ≥ l, each a lower triangle of (d + 1)² f64
+ *   r    += Σ x (c e_y − α − a)ᵀ    the predictor's right-hand side, shaped like W
  */
 export function together_system(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, rowBytes: i32, costs: usize, mask: usize,
@@ -109,7 +111,7 @@ export function together_system(
     let to = G;
     for (let k: usize = 0; k < end; k += 8) {
       const share = load<f64>(D + k) / total;
-      // D_k − D_k²/T without the difference: the class of a row often has all but a trace of T.
+      // Computes D_k − D_k²/T without cancellation: the row's own class often makes up nearly all of T.
       let others: f64 = 0;
       for (let l: usize = 0; l < end; l += 8) others += l == k ? 0 : load<f64>(D + l);
       for (let l: usize = 0; l < k; l += 8, to += block) addOuter(n, pairs, values, -share * load<f64>(D + l), d + 1, to);
@@ -120,8 +122,9 @@ export function together_system(
 }
 
 /**
- * A, lower triangle of a square matrix with a row for each cell of W, ← the blocks of G, with l2 and `slack` more on
- * the diagonal. Intercepts: none, or that of the last class stays, as only their differences count.
+ * Assembles the blocks of G into A, a lower triangle with one row per element of W. The diagonal grows by the fraction
+ * `slack`, plus l2 for weights. The last class's intercept is fixed, since only differences matter; without
+ * `intercept`, all are fixed.
  */
 export function together_matrix(
   K: i32, rowBytes: i32, d: i32, intercept: i32, l2: f64, slack: f64, G: usize, A: usize,
@@ -148,7 +151,7 @@ export function together_matrix(
   }
 }
 
-/** Adds six f64 for the step of a row to those at `sums`: as measureSide of interior.ts. */
+/** Accumulates six f64 in `sums` for the step of one row, like measureSide in interior.ts. */
 function measure(end: usize, y: usize, c: f64, xi: f64, alpha: usize, z: usize, q: usize, m: usize, sums: usize): void {
   const bound = boundChange(end, y, c, xi, alpha, z, q, m);
   let most = load<f64>(sums), sum: f64 = 0, slope: f64 = 0, curvature: f64 = 0, largest: f64 = -Infinity;
@@ -170,8 +173,8 @@ function measure(end: usize, y: usize, c: f64, xi: f64, alpha: usize, z: usize, 
 }
 
 /**
- * Scores the first step W. To r and behind it, rows like W each: the terms that the right side of the system has in
- * addition for the second step, and those for each μ.
+ * Evaluates the predictor step W on each row. Accumulates the corrector's extra right-hand side in r, as two matrices
+ * shaped like W: the constant part, then the coefficient of μ.
  */
 export function together_foretell(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, rowBytes: i32, costs: usize, mask: usize,
@@ -196,7 +199,7 @@ export function together_foretell(
   }
 }
 
-/** v ← the part of −a that αs = m brings. */
+/** v ← the part of −a that depends on the target m. */
 function addAims(end: usize, y: usize, xi: f64, alpha: usize, z: usize, m: usize, v: usize): void {
   let total: f64 = 0, sum: f64 = 0;
   for (let k: usize = 0; k < end; k += 8) {
@@ -209,7 +212,7 @@ function addAims(end: usize, y: usize, xi: f64, alpha: usize, z: usize, m: usize
   }
 }
 
-/** Scores the step W that is taken next, which goes to mu. */
+/** Evaluates the corrector step W, with target mu, on each row: stores q, and adds to `sums` as `measure` does. */
 export function together_step(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, rowBytes: i32, costs: usize, mask: usize,
   mu: f64, w: usize, alpha: usize, bounds: usize, z: usize, sums: usize, work: usize,
@@ -227,7 +230,7 @@ export function together_step(
   }
 }
 
-/** Takes the last step, and adds Σ x (c e_y − α)ᵀ to r. */
+/** Applies the final step, and adds Σ x (c e_y − α)ᵀ to r. */
 export function together_end(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, rowBytes: i32, costs: usize, mask: usize,
   step: f64, mu: f64, alpha: usize, bounds: usize, z: usize, r: usize, work: usize,

@@ -2,18 +2,18 @@
 // V words. A row has K cells of 4 bytes, padded to a multiple of 8 cells.
 //
 //   i32   K, bytes of a row, T
-//   places of what all threads share
+//   addresses of data that all threads share
 //         starts    D + 1 × i32: document d's tokens are starts[d] …
 //         words     i32 a token, ascending in a document     topics  i32 a token; −1: none yet
 //         counts    D rows n_dk        table  V rows n_kw     totals  K × i32, n_k
 //         targets   D × i32; −1: no class                      lambda  D × T × f32
 //         eta       T rows of f32, 0 after the first K cells
-//   places of a thread's own
+//   addresses of per-thread scratch
 //         inverse, running   a row of f32       factors  K rows         stamps  K × i32
 //         residuals, gains, without   T × f32         kept     K × f32
 //   f64   α, β, Vβ, cost c, margin ℓ
-//   place of the sets of labels, T bytes each, 1 for each label in the set; targets are then numbers of
-//         sets. 0: targets are labels
+//   address of the label sets: T bytes each, 1 for each label in the set. Targets are then indices of sets.
+//         If the address is 0, targets are labels
 
 /** Byte offsets within a plan. */
 // @ts-ignore: decorator

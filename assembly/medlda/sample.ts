@@ -8,14 +8,13 @@
 // The exponents are computed as sums of squares (r_t − g_t η_tk)², in which nothing cancels. r_t depends on the other
 // tokens of the document.
 //
-// Every factor except (n_kw + β) depends only on the topics of the other tokens. So the product of these factors is
-// kept for each topic that a token can have at present, until a topic in the document changes. In a settled chain
-// most tokens find it there. Most tokens also keep their topic. So the present topic is considered first, and the
-// others only if the token leaves it.
+// Every factor except (n_kw + β) depends only on the topics of the other tokens. So their product is cached, keyed by
+// the token's current topic, until a topic in the document changes. Once the chain has settled, most tokens hit the
+// cache. Most tokens also keep their topic, so the current topic is tried first, and the others only if it is rejected.
 //
 //   document   a row of counts (K padded to 8 × i32)    its tokens: words ascending, a topic each
 //   table      V rows of the same form, n_kw
-//   factors    K rows: row k is for tokens that are in topic k at present. It has 0 for k itself, whose
+//   factors    K rows: row k is for tokens whose current topic is k. It has 0 for k itself, whose
 //              factor is in `kept`
 import { exp4 } from '../math';
 import { fraction } from '../random';
@@ -25,7 +24,7 @@ import {
   ROW_BYTES, RUNNING, STAMPS, STARTS, TABLE, TARGETS, TOPICS, TOTALS, VBETA, WITHOUT, WORDS, hasLabel,
 } from './plan';
 
-/** η · counts for a row of each. */
+/** Dot product of a row of η (f32) and a row of counts (i32). */
 // @ts-ignore: decorator
 @inline
 export function dotCounts(bytes: usize, eta: usize, counts: usize): f32 {
@@ -37,7 +36,7 @@ export function dotCounts(bytes: usize, eta: usize, counts: usize): f32 {
   return hsum(sum);
 }
 
-/** Of a document's tokens [from, to), returns the first one whose word is at least `word`. */
+/** Binary search: the first of a document's tokens [from, to) whose word is at least `word`. */
 // @ts-ignore: decorator
 @inline
 function firstFrom(word: i32, from: i32, to: i32, words: usize): i32 {
@@ -63,7 +62,7 @@ function openDocument(target: i32, n: i32, lambda: usize, counts: usize, plan: u
   }
 }
 
-/** Writes −ln Π_t for every topic to `out`, for a token that is in topic `old`. Returns the least of these numbers. */
+/** Writes −ln Π_t for every topic to `out`, for a token that is in topic `old`. Returns the minimum. */
 function fillExponents(old: i32, plan: usize, out: usize): f32 {
   const bytes = <usize>load<i32>(plan, ROW_BYTES), etas = load<usize>(plan, ETA);
   const end = <usize>load<i32>(plan, CLASSES) << 2, own = <usize>load<i32>(plan, K) << 2;
@@ -97,7 +96,7 @@ function fillExponents(old: i32, plan: usize, out: usize): f32 {
 
 /**
  * Writes the weights of the topics without the factor (n_kw + β) to `out`, for a token that is in topic `old`. Π_t is
- * scaled so that its maximum is 1. Returns the number for `old`, for which `out` has 0.
+ * scaled so that its maximum is 1. The weight of `old` itself is returned, and is 0 in `out`.
  */
 function fillFactors(old: i32, judged: bool, counts: usize, plan: usize, out: usize): f32 {
   const at = <usize>old << 2, bytes = <usize>load<i32>(plan, ROW_BYTES), totals = load<usize>(plan, TOTALS);
@@ -133,7 +132,7 @@ function addUp(bytes: usize, beta: v128, row: usize, factors: usize, running: us
 }
 
 /**
- * Returns the topic whose weight contains x, if the weights of lane 0 come first, then those of lane 1, and so on.
+ * Returns the topic at which the cumulative weight passes x, counting all of lane 0 first, then lane 1, and so on.
  * Overwrites `running`.
  */
 // @ts-ignore: decorator
@@ -144,7 +143,7 @@ function topicAt(x: f64, bytes: usize, running: usize): i32 {
   // Products with 0 and 1 are faster than branches that cannot be predicted.
   const in1 = <i32>(x >= a), in2 = <i32>(x >= a + b), in3 = <i32>(x >= a + b + c);
   const lane = <usize>(in1 + in2 + in3), rest = x - (<f64>in1 * a + <f64>in2 * b + <f64>in3 * c);
-  // Stays below the sum of the lane in spite of rounding errors, so that the topic found has a weight.
+  // Stays below the lane's sum despite rounding errors, so that the chosen topic has a positive weight.
   const limit = f32x4.splat(min<f32>(<f32>rest, load<f32>(ends + (lane << 2)) * <f32>0.9999999));
   let passed = i32x4.splat(0);
   for (let at: usize = 0; at < bytes; at += 16) {
@@ -154,7 +153,7 @@ function topicAt(x: f64, bytes: usize, running: usize): i32 {
   return (load<i32>(running + (lane << 2)) << 2) + <i32>lane;
 }
 
-/** Adds `by` to the counts of topic k, and updates its inverse. */
+/** Adds `by` to the counts of topic k, and updates its 1 / (n_k + Vβ) in `inverse`. */
 // @ts-ignore: decorator
 @inline
 function shift(k: i32, by: i32, counts: usize, row: usize, totals: usize, inverse: usize, vBeta: f32): void {
@@ -178,8 +177,8 @@ function moveResiduals(old: i32, k: i32, plan: usize): void {
 
 /**
  * Draws new topics for the tokens of words [low, high) in documents [first, last). `totals` is this thread's own copy
- * of n_k. For a document without a class, Π_t is 1. The random numbers are those from `state` on in a stream. Returns
- * the number of tokens whose topic changed, or −1 if a count is below 0.
+ * of n_k. For a document without a class, Π_t is 1. `state` starts the random stream. Returns the number of tokens
+ * whose topic changed, or −1 if a count is below 0.
  */
 export function medlda_sample(
   first: i32, last: i32, low: i32, high: i32, stateLow: i32, stateHigh: i32, plan: usize,
@@ -242,7 +241,7 @@ export function medlda_sample(
   return ahead < 0 ? -1 : changes;
 }
 
-/** Draws uniformly random topics for the tokens of words [low, high) in documents [first, last), which have none yet. */
+/** Draws uniformly random initial topics for the tokens of words [low, high) in documents [first, last). */
 export function medlda_open(
   first: i32, last: i32, low: i32, high: i32, stateLow: i32, stateHigh: i32, plan: usize,
 ): i32 {

@@ -2,8 +2,8 @@
 // plan.ts describes rows.
 
 /**
- * Writes the word of every token of a block of bags, from token `place` on, and where each document begins (`starts`:
- * documents + 1 × i32). Returns the place after the last token.
+ * Expands a block of bags into tokens, starting at token index `place`. `words` gets each token's word, and `starts`
+ * (documents + 1 i32) each document's first token. Returns the index after the last token.
  */
 export function medlda_tokens(
   documents: i32, place: i32, rowStart: usize, index: usize, count: usize, starts: usize, words: usize,
@@ -42,7 +42,7 @@ export function medlda_lost(
   return lost;
 }
 
-/** Converts rows to sparse rows: the nonzero counts with their topics. Returns the place after the last entry. */
+/** Converts rows to sparse rows: the nonzero counts with their topics. Returns the index after the last entry. */
 export function medlda_export(
   count: i32, k: i32, rowBytes: i32, place: i32, rows: usize, starts: usize, topics: usize,
   counts: usize,
@@ -62,10 +62,9 @@ export function medlda_export(
 }
 
 /**
- * Classifies documents by their mixtures θ, K pairs {i32 topic, f32 θ} for each document. Adds η_t·z̄ to `scores` (T
- * × f32 for each document) and writes the class with the highest score to `classes` (i32). z̄ = ((N + Σα) θ − α) / N,
- * where N is the number of the document's tokens with words below V. Returns the number of documents whose class is
- * their target.
+ * Classifies documents by their mixtures θ, K pairs {i32 topic, f32 θ} per document. Adds η_t·z̄ to `scores` (T f32 per
+ * document) and writes the class with the highest score to `classes` (i32). z̄ = ((N + Σα) θ − α) / N, where N counts
+ * the document's tokens with words below V. Returns the number of correctly classified documents.
  */
 export function medlda_classes(
   documents: i32, T: i32, k: i32, V: i32, alpha: f64, rowStart: usize, index: usize, count: usize,

@@ -10,7 +10,7 @@ import {
 } from './plan';
 import { dotCounts } from './sample';
 
-/** Smaller λ are raised to this number, so that f32 has enough digits for computations with 1 / λ. */
+/** Lower bound of λ, so that computations with 1 / λ stay accurate in f32. */
 // @ts-ignore: decorator
 @inline
 const LEAST: f64 = 1e-6;
@@ -29,8 +29,8 @@ function drawLambda(m: f64, random: usize): f64 {
 }
 
 /**
- * Draws λ for documents [first, last). Adds Σ max(0, ζ) to the first f64 at `sums`, and the number of documents with
- * a class to the second. Returns the number of these documents whose class has the greatest η_t·z̄.
+ * Draws λ for documents [first, last). Adds Σ max(0, ζ) to sums[0] and the number of labelled documents to sums[1]
+ * (f64). Returns how many of them η_t·z̄ classifies correctly.
  */
 export function medlda_lambda(first: i32, last: i32, plan: usize, sums: usize, random: usize): i32 {
   const classes = load<i32>(plan, CLASSES), bytes = <usize>load<i32>(plan, ROW_BYTES);
@@ -108,8 +108,8 @@ export function medlda_system(
 }
 
 /**
- * η_t ← a draw from N((L Lᵀ)⁻¹ b, (L Lᵀ)⁻¹), which is the solution for b + L ε with a standard normal ε. If `sum` is
- * not 0, it gets the mean added (K × f64). b is overwritten. work: K × 16 bytes.
+ * η_t ← a draw from N((L Lᵀ)⁻¹ b, (L Lᵀ)⁻¹), computed as (L Lᵀ)⁻¹ (b + L ε) with a standard normal ε. Adds the mean to
+ * `sum` (K × f64), if given. b is overwritten. work: K × 16 bytes.
  */
 export function medlda_weights(
   t: i32, plan: usize, L: usize, b: usize, sum: usize, work: usize, random: usize,

@@ -1,11 +1,10 @@
-// Dictionaries: atoms of length 1 at most, and codes with few atoms. Rows of V, A, S and W have the layout of
-// codes.ts.
+// Dictionary learning: atoms of norm at most 1, and sparse codes. Rows of V, A, S and W have the layout of codes.ts.
 import { dot, madd } from '../simd';
 
 /**
- * Changes V (d × width f32, an atom in each column) to lower ½ tr(V S Vᵀ) − tr(V Aᵀ), subject to ‖v_t‖ ≤ 1. It
- * changes one atom after the other, and repeats that `sweeps` times (Mairal et al. 2010). S: Σ c cᵀ; A: Σ x cᵀ. An
- * atom that no code uses stays as it is.
+ * Updates V (d × width f32, an atom in each column) to lower ½ tr(V S Vᵀ) − tr(V Aᵀ), subject to ‖v_t‖ ≤ 1, by `sweeps`
+ * sweeps of block coordinate descent over the atoms (Mairal et al. 2010). S: Σ c cᵀ; A: Σ x cᵀ. An atom that no code
+ * uses is left unchanged.
  */
 export function atoms_descend(
   d: i32, k: i32, width: i32, S: usize, nonnegative: i32, sweeps: i32, A: usize, V: usize,
@@ -38,9 +37,9 @@ export function codes_threshold(n: i32, nonnegative: i32, l1: f32, A: usize, W: 
 }
 
 /**
- * W ← codes of at most `most` atoms, by orthogonal matching pursuit: the atom most similar to the residual of a row
- * joins, and all codes are computed again (Rubinstein et al. 2008). G: V Vᵀ. work: 8 (most² + 2 most) + 4 (width +
- * most) bytes.
+ * W ← codes with at most `most` atoms, by orthogonal matching pursuit (Rubinstein et al. 2008). Each step adds the atom
+ * most similar to the row's residual, and refits all coefficients.
+ * G: V Vᵀ. work: 8 (most² + 2 most) + 4 (width + most) bytes.
  */
 export function codes_pursue(
   count: i32, k: i32, width: i32, G: usize, nonnegative: i32, most: i32, A: usize, W: usize, work: usize,

@@ -1,15 +1,15 @@
-// The coordinate descent of codes.ts for groups of four rows, each row in a lane. With few vectors, a single row would
-// spend most of its time waiting for its last step, and so would a single group: groups take turns. The operations of
-// a row are the same and in the same order, so its codes have the same bits as alone.
+// The coordinate descent of codes.ts for groups of four rows, one row per SIMD lane. With few vectors, each step would
+// stall on the previous one, so several groups are interleaved. A row goes through the same operations in the same
+// order as in codes.ts, so its codes have the same bits.
 import { madd } from '../simd';
 
-/** Number of rows in a group, and most groups at once. */
+/** LANES: rows per group. GROUPS: most groups interleaved at once. */
 export const LANES: usize = 4;
 export const GROUPS: usize = 4;
 
-/** A group's work memory begins with vectors: the fall of this sweep and of the first one, and the lanes that go on. */
+/** Offsets in a group's scratch: the objective's decrease in this sweep and in the first; mask of active lanes. */
 const FALL: usize = 0, FIRST: usize = 16, LIVE: usize = 32;
-/** Its gradients follow, and then its codes. */
+/** Offset of the group's gradients. Its codes follow them. */
 export const GRADIENTS: usize = 48;
 
 // @ts-ignore: decorator
@@ -18,7 +18,7 @@ export function groupBytes(bytes: usize): usize {
   return GRADIENTS + 2 * LANES * bytes;
 }
 
-/** Copies four rows of `bytes` bytes to vectors: vector t gets number t of each row, multiplied by `sign`. */
+/** Transposes four rows of `bytes` bytes into vectors: vector t gets element t of each row, times `sign`. */
 // @ts-ignore: decorator
 @inline
 function gather(bytes: usize, rows: usize, sign: f32, out: usize): void {
@@ -33,7 +33,7 @@ function gather(bytes: usize, rows: usize, sign: f32, out: usize): void {
   }
 }
 
-/** Copies vectors back to four rows: number t of each row is a lane of vector t. */
+/** Transposes vectors back into four rows: element t of each row is a lane of vector t. */
 // @ts-ignore: decorator
 @inline
 function scatter(bytes: usize, vectors: usize, rows: usize): void {

@@ -1,5 +1,5 @@
-// Codes of rows: the coefficients of k vectors whose sum approximates a row. For a row with products a = V x, and G =
-// V Vᵀ, the codes are
+// Codes of rows: the coefficients of k vectors V whose weighted sum approximates a row x. With a = V x and G = V Vᵀ,
+// the codes are
 //
 //   min_w ½ wᵀG w − aᵀw + l1 Σ|w_t| + l2/2 Σ w_t²        w ≥ 0 with `nonnegative`
 //
@@ -45,10 +45,7 @@ export function valueOf(k: i32, l1: f32, l2: f32, a: usize, w: usize, g: usize):
   return sum;
 }
 
-/**
- * The code that minimizes the objective while all other codes stay. free: `size` times the code that would be the
- * best one without l1.
- */
+/** The best value of one code with all other codes fixed. free: `size` times the best value without l1. */
 // @ts-ignore: decorator
 @inline
 export function bestCode(free: f32, size: f32, nonnegative: i32, l1: f32): f32 {
@@ -58,14 +55,14 @@ export function bestCode(free: f32, size: f32, nonnegative: i32, l1: f32): f32 {
 }
 
 /**
- * Largest number of vectors with which four rows descend together. With more vectors, a row has few nonzero codes,
- * and is faster alone, as it skips the others. Measured.
+ * Largest k for which four rows descend together, one per lane (measured). With a larger k, most codes of a row are 0,
+ * and a single row is faster because it skips them.
  */
 const TOGETHER: i32 = 32;
 
 /**
- * Lowers the objective of each row of W by coordinate descent. There are at most `sweeps` sweeps; they end when a
- * sweep lowers the objective by at most `tolerance` times what the first one did. Returns the sum of the objectives.
+ * Lowers the objective of each row of W by at most `sweeps` sweeps of coordinate descent. Stops early when a sweep's
+ * decrease is at most `tolerance` times the first sweep's. Returns the sum of the objectives.
  * work: as in src/memory/products.ts.
  */
 export function codes_descend(
@@ -144,7 +141,7 @@ function addPair(sum: v128, by: v128, w: usize): v128 {
   return f64x2.add(sum, f64x2.mul(by, low64(v128.load64_zero(w))));
 }
 
-/** Like codes_gram for the four rows from row i on, which lies at `a`. Each cell is loaded and stored once. */
+/** Like codes_gram, for the four rows from row i (at address `a`) on. Each cell of S is loaded and stored once. */
 function gramFour(k: i32, bytes: usize, weights: usize, i: usize, a: usize, S: usize): void {
   const b = a + bytes, c = b + bytes, d = c + bytes;
   for (let t: usize = 0; t < <usize>k << 2; t += 4, S += 2 * bytes) {

@@ -1,17 +1,17 @@
-// Nonnegative factors W H of rows X that minimize the Kullback-Leibler divergence Σ x log(x / y) − x + y with y = (W
-// H)_ij, by multiplicative steps (Lee and Seung 2001). H is stored by columns, d × width f32, and so are its sums.
+// Nonnegative factorization X ≈ W H by multiplicative updates (Lee and Seung 2001). It minimizes the Kullback-Leibler
+// divergence Σ x log(x / y) − x + y, where y = (W H)_ij. H and its sums are stored transposed, d × width.
 import { openRow, rowColumns, rowValues } from '../data';
 import { log64 } from '../math';
 import { dot, high64, low64, madd } from '../simd';
 
-/** Smaller products are raised to this number, as steps divide by them. */
+/** Lower bound of the products y, because the updates divide by them. */
 const LEAST: f32 = 1e-30;
 
 /**
- * Improves W by `steps` steps for the given H, whose columns add up to `totals` (f32). Then adds the numerators of a
- * step of H to N (d × width f64), and Σ w to `sizes` (f64). A missing number, NaN, counts as the product of the
- * factors. Returns Σ of the divergence and of l1 Σ w + l2/2 Σ w². weights: factors of the rows in all sums, f64; 0:
- * all are 1. work: 2 (d + 16) · 4 + 4 · width bytes.
+ * Runs `steps` updates of W with H fixed; `totals` (f32) holds the sum of H's columns. Then adds the numerators of H's
+ * update to N (d × width f64), and Σ w to `sizes` (f64). A missing value (NaN) is imputed as (W H)_ij. Returns the
+ * divergence plus l1 Σ w + l2/2 Σ w². weights: row weights for all sums (f64), or 0 for weights of 1.
+ * work: 2 (d + 16) · 4 + 4 · width bytes.
  */
 export function divergence_rows(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, width: i32, H: usize, totals: usize,

@@ -3,11 +3,11 @@
 //   ‖s (x − c)‖² = ‖s (x − m)‖² − 2 z      z = Σ_j s_j² (c_j − m_j) (x_j − (c_j + m_j)/2)      m: any point
 //
 // So the nearest centre has the largest score z. The scores are computed as in softmax.ts: w has a column for each
-// centre, and its last row is the part of z that does not depend on x. If m is the mean of the data, no digits are
-// lost.
+// centre, and its last row is the part of z that does not depend on x. Taking the data's mean as m avoids
+// cancellation.
 //
-// For dense rows, gemm.ts computes the scores of some rows and some centres at a time. That is up to twice as fast as
-// one row after the other, but no faster if most values are 0, as in sparse rows and drawings.
+// For dense rows, gemm.ts computes the scores in blocks of rows and centres. That is up to twice as fast as row by row,
+// but no faster if most values are 0, as in sparse rows and mostly blank images.
 import { addRow, isDense, openRow, rowColumns, rowValues, valueAt, valuesAt } from '../data';
 import { gemm, gemm_pack, ROWS, STRIP, TILE } from '../linalg/gemm';
 import { high64, low64 } from '../simd';
@@ -22,10 +22,10 @@ const OPEN: usize = 64;
 const CENTRES: i32 = 128;
 const DENSE_MAX: i32 = 8192;
 
-/** Rounding can change a squared distance by this share of ‖s (x − m)‖². Bounds allow for it. */
+/** Rounding error of a squared distance, relative to ‖s (x − m)‖². The distance bounds allow for it. */
 const ROUNDING: f32 = 4e-6;
 
-/** Writes K centres to w. The centres, s and m have d f32 each. */
+/** Converts K centres to the score weights w. Each centre, s and m have d f32. */
 export function kmeans_weights(K: i32, d: i32, rowBytes: usize, s: usize, m: usize, centres: usize, w: usize): void {
   for (let k: usize = 0; k < <usize>K << 2; k += 4) {
     let sum: f64 = 0, row = w + k;
@@ -64,9 +64,8 @@ function addDense(storage: i32, d: i32, scale: f32, c: f64, x: usize, sums: usiz
 }
 
 /**
- * Finds the nearest centres of `count` dense rows. The rows are in `room`, xBytes each, with a 1 after their columns.
- * After them follow room for the scores, the rows' numbers · 4, the panels of the centres and the work memory of
- * products.
+ * Finds the nearest centres of `count` dense rows. `room` holds, in this order: the rows (xBytes each, with a 1
+ * appended), their scores, their indices times 4, gemm's scratch, and the packed centres.
  */
 function compare(
   count: i32, d: i32, xBytes: usize, K: i32, rowBytes: usize, w: usize, norms: usize, first: i32, near: usize,
@@ -150,12 +149,12 @@ function assignDense(
  *   norms     ‖s (x − m)‖², f64
  *   near      the squared distance to the nearest centre, f32
  *   lower     a lower bound of the distance to any other centre, f32
- *   moved     the largest distance that a centre has moved since the last call. A row keeps its centre if that
- *             is nearer than lower − moved (Hamerly 2010). Infinite: nothing is known
- *   sums      1 + K (d + 1) f64, to which are added: Σ norms, and for each centre the sum of its rows and
- *             their number, by the rows' weights (f64; 0: all are 1)
- *   first     −1; or the number of the first centre, if these centres are added to earlier ones. Then only
- *             Σ near is added to sums
+ *   moved     the largest distance that a centre has moved since the last call, or infinity if unknown. A row
+ *             keeps its centre if that is nearer than lower − moved (Hamerly 2010)
+ *   sums      1 + K (d + 1) f64, accumulated: Σ norms, then for each centre the sum of its rows and their count
+ *   weights   row weights for `sums` (f64), or 0 for weights of 1
+ *   first     −1, or the index of the first centre if these centres extend an earlier set. In that case only
+ *             Σ near is added to `sums`
  *   work      2 · (d + 16) · 4 + rowBytes bytes; for dense rows as in src/memory/products.ts
  */
 export function kmeans_assign(
@@ -200,8 +199,8 @@ export function kmeans_assign(
 }
 
 /**
- * next ← the mean of each centre's rows, from the sums of kmeans_assign; a centre without rows stays. After the
- * centres, `next` gets the largest distance that a centre moves. Returns the inertia of the old centres.
+ * next ← the mean of each centre's rows, from the sums of kmeans_assign; a centre without rows stays. The largest
+ * distance that a centre moves is appended to `next`. Returns the inertia of the old centres.
  */
 export function kmeans_step(K: i32, d: i32, s: usize, m: usize, centres: usize, sums: usize, next: usize): f64 {
   let inertia = load<f64>(sums), most: f64 = 0;

@@ -1,9 +1,9 @@
-// Takes the first rows of users or items from a trained factorization.
+// Warm start: initializes the rows of users or items from a trained factorization.
 
 /**
- * Overwrites those of n rows that the model knows. A row has `lanes` lanes. Row r belongs to the id ids[r], whose row
- * in the model is known[id]; −1: the model does not know it. The model's `rank` factors, multiplied by `unit`, go to
- * the lanes from `skip` on. If `biases` is not 0, unit² · (bias + shift) goes to lane `bias`.
+ * Initializes n rows of `lanes` lanes from the model. Row r has the id ids[r], and the model's row known[id]; if that
+ * is −1, row r is left unchanged. The model's `rank` factors, times `unit`, go to the lanes from `skip` on. If `biases`
+ * is given, unit² · (bias + shift) goes to lane `bias`.
  */
 export function mf_begin(
   n: i32, lanes: i32, skip: i32, rank: i32, bias: i32, unit: f64, shift: f64,

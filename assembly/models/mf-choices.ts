@@ -1,7 +1,7 @@
-// What people choose and like: finds factors a_i of items whose products tell which items are chosen together, by
-// subspace iteration over the ratings.
+// Models which items users choose. Subspace iteration over the ratings finds item factors a_i, whose dot products tell
+// which items are chosen together.
 //
-//   x_ui = ½ + v / (1 + 2 |v|)        how gladly u chose i, v the normalized rating; 0: not chosen
+//   x_ui = ½ + v / (1 + 2 |v|)        u's preference for i, from the normalized rating v; 0 if not chosen
 //   min ½ ‖X − X A Aᵀ‖² + λ ‖A‖²      its minimum: A = V √(1 − λ/w), w the largest eigenvalues of XᵀX, V their vectors
 //
 //   score of item i for user u  =  p_u·s_i     p_u = Σ_j x_uj a_j     s_i = a_i / (1 − ‖a_i‖²)
@@ -25,7 +25,7 @@ function some(x: v128, left: i32): v128 {
   return left >= 4 ? x : v128.and(x, i32x4.lt_s(i32x4(0, 1, 2, 3), i32x4.splat(left)));
 }
 
-/** Place of the item of rating j. After the last rating it is the item of rating 0, for which x is 0. */
+/** Address of the item row of rating j. Past the last rating it falls back to rating 0; x is 0 there. */
 // @ts-ignore: decorator
 @inline
 function itemAt(items: usize, bytes: usize, ix: usize, j: i32, left: i32): usize {
@@ -51,7 +51,7 @@ function addChoices(
       for (let at: usize = 0; at < bytes; at += 16) {
         const y = v128.load(p + at);
         if (toItems) {
-          // One row after the other, because after the last rating all four can be the same row.
+          // Sequential updates, because past the last rating several of the four can be the same row.
           v128.store(q0 + at, madd(x0, y, v128.load(q0 + at)));
           v128.store(q1 + at, madd(x1, y, v128.load(q1 + at)));
           v128.store(q2 + at, madd(x2, y, v128.load(q2 + at)));
@@ -84,8 +84,8 @@ export function mf_choice_items(
 }
 
 /**
- * y ← Σ_j x_j z_j for the n rows of a part with the layout of mf-rows.ts; v = (value − middle) / unit. z_j is
- * row j of `others`. With `areScores`, `others` has s_j, and z_j is the a_j from which it was made.
+ * y ← Σ_j x_j z_j for the n rows of a part with the layout of mf-rows.ts; v = (value − middle) / unit. z_j is row j of
+ * `others`. With `areScores`, `others` holds s_j, which is converted back to z_j = a_j.
  */
 export function mf_choice_rows(
   n: i32, rowBytes: i32, middle: f32, unit: f32, areScores: i32, part: usize, own: usize, others: usize,
@@ -112,7 +112,7 @@ function squares(row: usize, bytes: usize): f32 {
   return hsum(sum);
 }
 
-/** q ← Tᵀ q for n rows. turn: the matrix T; work: room for a row. */
+/** q ← Tᵀ q for n rows. turn: the matrix T; work: scratch for one row. */
 export function mf_choice_turn(n: i32, rowBytes: i32, rows: usize, turn: usize, work: usize): void {
   const bytes = <usize>rowBytes;
   for (let q = rows; n > 0; n--, q += bytes) {

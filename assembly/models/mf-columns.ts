@@ -2,8 +2,8 @@
 import { bell } from '../math';
 
 /**
- * Writes where the ratings of each row begin to `starts` (rows + 1), and the same without the last number to
- * `cursors`. counts: number of ratings of each row.
+ * Prefix sums of `counts`, the number of ratings per row. `starts` (rows + 1) gets the index of each row's first
+ * rating, and `cursors` (rows) a copy.
  */
 export function mf_row_starts(rows: i32, counts: usize, starts: usize, cursors: usize): void {
   let at = 0;
@@ -16,8 +16,8 @@ export function mf_row_starts(rows: i32, counts: usize, starts: usize, cursors: 
 }
 
 /**
- * Writes ratings, as value − mean, to the places in their rows' cursors. If every > 1, it writes only some of them.
- * which = 0: those whose part on the other side is a multiple of `every`; which = 1: the rest.
+ * Appends each rating, as value − mean, at its row's cursor. If every > 1, only a subset is written: with which = 0,
+ * the ratings whose part on the other side is a multiple of `every`; with which = 1, the rest.
  */
 export function mf_place_rows(
   count: i32, firstRow: i32, mean: f64, every: i32, which: i32, row: usize, other: usize, value: usize,
@@ -38,9 +38,8 @@ export function mf_place_rows(
 }
 
 /**
- * Converts ratings r of implicit feedback, which have the confidence 1 + w with w = a·r. `weights` gets √w, and
- * `values` the target (1 + w)/√w instead of r. With these, Σ (1+w)(1−s)² − s² becomes a sum of squares of target −
- * √w·s. If r ≤ 0, both are 0.
+ * Converts implicit-feedback ratings r, whose confidence is 1 + w with w = a·r. `weights` gets √w, and r in `values` is
+ * replaced by the target (1 + w)/√w; both are 0 if r ≤ 0. Then (1+w)(1−s)² − s² = (target − √w·s)² + a constant.
  */
 export function mf_confidence(count: i32, a: f64, values: usize, weights: usize): void {
   for (let j: usize = 0; j < <usize>count << 2; j += 4) {
@@ -52,10 +51,9 @@ export function mf_confidence(count: i32, a: f64, values: usize, weights: usize)
 }
 
 /**
- * Writes the first values of n rows of `lanes` lanes. The lanes skip … skip + rank are level + spread ·
- * (approximately N(0, 1)), without sign if `nonNegative` is set, and depend on the row's id. Lane `one` is 1; if `one`
- * is −1, no lane is 1. All other lanes are 0. Rows without ratings have no factors. ids: the id of each row, then the
- * number of ratings of each row.
+ * Initializes n rows of `lanes` lanes. The `rank` lanes from `skip` on get level + spread · (roughly N(0, 1)), seeded
+ * by the row's id; with `nonNegative`, its absolute value. Rows without ratings get 0 there. Lane `one` is 1, unless
+ * `one` is −1. All other lanes are 0. ids: n row ids, then n rating counts.
  */
 export function mf_first_rows(
   n: i32, lanes: i32, skip: i32, rank: i32, one: i32, nonNegative: i32, seed: u32, level: f32, spread: f32,

@@ -11,7 +11,7 @@ import { bell } from '../math';
 import { high64, low64 } from '../simd';
 import { value1 } from './mf';
 
-/** Number of ratings of 0 by which first biases are damped. */
+/** Initial biases are shrunk towards 0, as if each row had this many extra ratings of 0. */
 const PRIOR: f64 = 5;
 
 /** Returns 1 if every rating of a chunk equals minimum + step·k for a byte k, exactly as an f32; else 0. */
@@ -43,10 +43,10 @@ export function mf_count(
 }
 
 /**
- * Puts n ids in a random order (seed 0: keeps their order), and cuts it into G parts of about equal cost: 1 for each
- * rating and `each` for each row.
+ * Shuffles n ids (seed 0 keeps their order), and splits them into G parts of about equal cost. A rating costs 1, and a
+ * row costs `each`.
  *
- *   rank[id]       place in the order              order[rank]    the id
+ *   rank[id]       position in the order           order[rank]    the id
  *   sorted[rank]   number of the id's ratings      starts         G + 1 ranks: where the parts begin
  */
 export function mf_order(
@@ -86,7 +86,7 @@ export function mf_order(
 }
 
 /**
- * Rewrites a chunk in place: ids become ranks, and ratings are sorted by user part, otherwise in their old order.
+ * Rewrites a chunk in place: ids become ranks, and ratings are stably sorted by user part.
  * ends: G × i32, where each part ends. work: 12 bytes for each rating + 4 G.
  */
 export function mf_partition(
@@ -140,8 +140,8 @@ export function mf_runs(users: i32, G: i32, b: i32, cells: usize): i32 {
 }
 
 /**
- * Writes the runs of block b and replaces its counts by places: cells[u·G + b] becomes the place where the run
- * starts, counted from `first`. Returns the number of ratings in the block. Users are numbered within their part.
+ * Writes the runs of block b, and replaces each count cells[u·G + b] with the start index of its run, counting from
+ * `first`. Returns the number of ratings in the block. Users are numbered within their part.
  */
 export function mf_lay_out(
   users: i32, G: i32, b: i32, first: i32, cells: usize, runs: usize,
@@ -219,9 +219,8 @@ export function mf_user_sums(
 }
 
 /**
- * Writes the first values of n rows. Factors are spread · (approximately N(0, 1)). With biases (one ≥ 0), lane `one` is
- * 1, and lane 1 − one is the bias, sums/(count + PRIOR). ids: the id of each row, then the number of ratings of each
- * row. The values depend on the id, not on its rank.
+ * Initializes n rows. Factors are spread · (roughly N(0, 1)), seeded by the id, not by its rank. With biases (one ≥ 0),
+ * lane `one` is 1, and lane 1 − one is the bias, sums/(count + PRIOR). ids: n row ids, then n rating counts.
  */
 export function mf_start_rows(
   n: i32, rowBytes: i32, lanes: i32, seed: u32, spread: f32, one: i32, ids: usize, sums: usize, rows: usize,
@@ -266,7 +265,7 @@ export function mf_rates(
   }
 }
 
-/** Σ count · ‖factors‖² over n rows, in f64. The first `skip` lanes of a row are no factors. */
+/** Σ count · ‖factors‖² over n rows, in f64. The factors begin at lane `skip`. */
 export function mf_penalty(
   n: i32, rowBytes: i32, skip: i32, counts: usize, rows: usize,
 ): f64 {
@@ -284,13 +283,13 @@ export function mf_penalty(
 }
 
 /**
- * Copies the rows of the ids [first, last) to `out`, in the order of the ids, and the ids to `list`. Rows on other
- * hosts are left out. Of each row it copies `lanes` lanes from lane `from` on, multiplied by `unit`. Returns the
- * number of copied rows.
+ * Copies the rows of the ids [first, last) to `out` in id order, and the ids to `list`. Rows on other hosts are
+ * skipped. From each row it copies `lanes` lanes starting at lane `from`, times `unit`. Returns the number of copied
+ * rows.
  *
- *   rank[id]    place of the id's row among all rows, which are cut into G parts
+ *   rank[id]    index of the id's row among all rows, which are split into G parts
  *   starts[g]   rank of the first row of part g
- *   parts[g]    place of part g; 0: it is on another host
+ *   parts[g]    address of part g, or 0 if it is on another host
  */
 export function mf_lay(
   first: i32, last: i32, G: i32, rowBytes: i32, from: i32, lanes: i32, unit: f64,
@@ -298,8 +297,8 @@ export function mf_lay(
 ): i32 {
   const begin = list, bytes = <usize>lanes << 2;
   for (let id = first; id < last;) {
-    // Rows lie anywhere in memory. So the addresses of some rows are found first, in the places of their copies, and
-    // the processor fetches many rows at once.
+    // Rows are scattered in memory. Finding 64 addresses first lets the processor overlap their cache misses. Each
+    // address is parked where its row will be copied.
     const next = min(last, id + 64);
     let end = out;
     for (; id < next; id++) {
@@ -322,7 +321,7 @@ export function mf_lay(
   return <i32>((list - begin) >> 2);
 }
 
-/** Copies numbers, each times `unit`. */
+/** Copies f32 values, multiplied by `unit`. */
 // @ts-ignore: decorator
 @inline
 function lay(from: usize, to: usize, bytes: usize, unit: f64): void {

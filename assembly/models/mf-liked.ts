@@ -1,9 +1,8 @@
-// Items for recommendations: finds the items with enough ratings, and the most popular items, for users without known
-// ratings.
+// Helpers for recommendations: marks items with too few ratings, and scores items by popularity for unknown users.
 
 /**
- * marks[i] ← 1 for items with fewer than `least` ratings, else 0. counts: u32 for each item. If only the items'
- * biases are known, they can stand for the counts with least = 1, as items without ratings have the bias 0.
+ * marks[i] ← 1 for items with fewer than `least` ratings, else 0. counts: u32 for each item. If counts are unknown,
+ * pass the items' biases with least = 1: items without ratings have the bias 0.
  */
 export function mf_rare(n: i32, least: u32, counts: usize, marks: usize): void {
   for (let i = 0; i < n; i++) {
@@ -15,9 +14,11 @@ export function mf_rare(n: i32, least: u32, counts: usize, marks: usize): void {
  * scores[i] ← n_i / (n_i + prior) · (b_i + p̄·q_i), where p̄ is the mean of all users' factors. This is how far item
  * i is above the mean for an average user, reduced if the item has few ratings.
  *
- *   counts             n_i × i32; 0: nothing is reduced       itemBias   b_i; 0: there are no biases
- *   userRows, itemRows rows of `rank` f32                      mean       room for rank × f64
- *   scores             rows of 16 bytes, zeros after the first 4
+ *   counts               n_i (i32), or 0 for no reduction
+ *   itemBias             b_i, or 0 without biases
+ *   userRows, itemRows   rows of `rank` f32
+ *   mean                 scratch for rank × f64
+ *   scores               rows of 16 bytes: the score (f32), then zeros
  */
 export function mf_liked(
   users: i32, items: i32, rank: i32, prior: f64, counts: usize, userRows: usize, itemRows: usize,

@@ -1,9 +1,9 @@
-// If several hosts have the rows of one side, users or items: which of these rows the ratings of the other side need,
-// and copies of them.
+// For users or items that are spread over several hosts: tracks which of their rows this host's ratings need, and
+// copies these rows.
 //
-//   needs   of n rows: for each 32 of them { a bit each, u32; number of needed rows before, i32 }, ⌊n / 32⌋ + 1 times
+//   needs   bitmap of n rows, ⌊n / 32⌋ + 1 records of { a bit per row, u32; number of needed rows before, i32 }
 
-/** Place of a row among the needed rows, which is the number of needed rows before it. */
+/** Index of a row among the needed rows. */
 export function mf_needed(row: i32, needs: usize): i32 {
   const word = needs + (<usize>(row >>> 5) << 3);
   return load<i32>(word, 4) + popcnt<i32>(load<i32>(word) & ((1 << (row & 31)) - 1));
@@ -17,7 +17,7 @@ export function mf_need(count: i32, ids: usize, needs: usize): void {
   }
 }
 
-/** Counts the needed ones among n rows, after all have been marked. Returns their number. */
+/** Fills in the running counts of `needs`, once all rows are marked. Returns the number of needed rows. */
 export function mf_count_needs(n: i32, needs: usize): i32 {
   let before = 0;
   for (let row = 0; row <= n; row += 32, needs += 8) {
@@ -27,14 +27,14 @@ export function mf_count_needs(n: i32, needs: usize): i32 {
   return before;
 }
 
-/** Replaces the numbers of rows in `ids` by their places among the needed rows. */
+/** Replaces each row number in `ids` with its index among the needed rows. */
 export function mf_near(count: i32, ids: usize, needs: usize): void {
   for (const end = ids + (<usize>count << 2); ids < end; ids += 4) store<i32>(ids, mf_needed(load<i32>(ids), needs));
 }
 
 /**
- * Copies `bytes` bytes of each needed row in [first, last) to `out`, one after the other; needs 0: copies every row.
- * rows: the place of row `first`. The rows begin every `stride` bytes.
+ * Packs `bytes` bytes of each needed row in [first, last) into `out`; of every row if `needs` is 0. rows: address of
+ * row `first`. stride: bytes from one row to the next.
  */
 export function mf_near_rows(
   first: i32, last: i32, bytes: i32, stride: i32, needs: usize, rows: usize, out: usize,

@@ -5,7 +5,7 @@
 //
 //   (Σ_j x_jB x_jBᵀ + G_BB + Λ) δ = Σ_j y_j x_jB − (G p)_B − Λ p_B     p_B += ω δ    y_j −= ω δ·x_jB
 //
-// G is the sum over all rows of the other side for implicit feedback, else 0. A zero pivot leaves its lane as it is,
+// G is Σ x xᵀ over the other side's rows for implicit feedback, else 0. A zero pivot leaves its lane as it is,
 // since any solution of a singular system is a minimum. With ω in (0, 2), no step raises the objective.
 //
 //   rows    [rows][blocks][b lanes]; padding is 0
@@ -15,7 +15,7 @@
 //           at  40 own   44 other   48 own deltas [rows][b]   52 other's deltas [rows][b]   56 G   60 work
 //   part    at 4 starts   8 ends   12 ids   16 values   20 √w or 0   24 residuals or 0
 //
-// `starts` and `ends` have, for each row of the part, where its ratings are in ids, values, and so on.
+// `starts` and `ends` hold each row's index range in ids, values, and so on.
 import { high64, hsum, hsum64, low64, madd } from '../simd';
 import { dot64 } from './mf';
 import {
@@ -97,14 +97,13 @@ function complete(b: i32, blocks: i32, B: i32, plan: usize, ridge: f32): void {
 }
 
 /**
- * Solves blocks [from, to) of rows [first, last) of a part, one after the other. Adds two numbers to the f64 at
- * `sums`: Σ of the squared errors, or of `confident`; and Σ ‖p‖², multiplied by the number of ratings if the penalty
- * is per rating.
+ * Solves blocks [from, to) of rows [first, last) of a part, one after the other. Adds two f64 to `sums`: Σ of the
+ * squared errors, or of `confident`; and Σ ‖p‖², times the number of ratings if the penalty is per rating.
  *
- *   applied ≥ 0   `residuals` lack the changes from the other side's deltas of this block. They are updated and
- *                 kept. Ratings have no weights
- *   applied −1    residuals are computed from the values and the whole rows at `other`. They are kept if there is
- *                 a place for them
+ *   applied ≥ 0   the other side has changed block `applied`. Its deltas are first applied to the stored
+ *                 `residuals`. Ratings must be unweighted
+ *   applied −1    residuals are recomputed from the values and the whole rows at `other`, and are stored if the
+ *                 part has a `residuals` buffer
  */
 export function mf_rows(
   first: i32, last: i32, from: i32, to: i32, applied: i32, plan: usize, part: usize, sums: usize,
@@ -113,14 +112,14 @@ export function mf_rows(
   const otherBytes = <usize>load<i32>(plan, 8);
   const fixed = load<i32>(plan, 16), free = load<i32>(plan, 20);
   const nonNegative = load<i32>(plan, 24) & 1, perRating = load<i32>(plan, 24) & 2;
-  // If a row's gathered ratings fit into the room, they are gathered only once.
+  // A row whose gathered ratings fit into `room` bytes is gathered only once.
   const room = <usize>load<i32>(plan, 28);
   const lambda = load<f32>(plan, 32), omega = load<f32>(plan, 36);
   const own = load<usize>(plan, 40), other = load<usize>(plan, 44);
   const ownDeltas = load<usize>(plan, 48), otherDeltas = load<usize>(plan, 52);
   const bytes = <usize>b << 2, lanes = bytes * <usize>blocks;
   const stride = bytes + 16;
-  // work has: p, H, g, d, the diagonal, gathered rows, residuals.
+  // Layout of work: p, H, g, d, the diagonal, gathered rows, residuals.
   const p = load<usize>(plan, 60), H = p + lanes, g = H + <usize>b * stride, d = g + bytes;
   const diagonal = d + bytes, X = diagonal + bytes;
   const Y = X + room;
@@ -242,9 +241,8 @@ export function mf_rows_error(
 }
 
 /**
- * Finds the `most` of n rows at `rows` with the largest dot products with p. The best comes first; of equal ones, the
- * first row does. `found` gets the numbers of the rows, and after room for `most` of them their scores. marks: n bytes;
- * rows whose byte is not 0 are left out. Returns the number of rows found.
+ * Finds the top `most` of n rows by dot product with p, best first; ties go to the earlier row. `found` gets `most` row
+ * indices, followed by their scores. Rows whose byte in `marks` is not 0 are skipped. Returns the number of rows found.
  */
 export function mf_top(
   n: i32, rowBytes: i32, most: i32, marks: usize, p: usize, rows: usize, found: usize,

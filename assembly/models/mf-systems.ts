@@ -1,7 +1,6 @@
 // The small linear system for a row of mf, and the loops over its ratings that fill the system (mf-rows.ts). A system
-// of b lanes has b rows of `stride` bytes: b f32, then the right-hand side. Only the diagonal of H and the part to
-// its right are used. So these products are half of those that gemm.ts would compute, and the rows are packed
-// already: gemm.ts would take twice as long.
+// of b lanes has b rows of `stride` bytes: b f32, then the right-hand side. Only the upper triangle of H is computed,
+// from rows that are already packed, so gemm.ts would take twice as long.
 import { hsum, madd, sums4 } from '../simd';
 
 /**
@@ -200,8 +199,8 @@ export function addMoment(m: i32, bytes: usize, x: usize, y: usize, g: usize): v
 }
 
 /**
- * d ← H⁻¹ g for b lanes. It overwrites H's upper triangle; g is column b of H. If elimination leaves no more of a
- * diagonal element than a rounding error, the lane gets 0.
+ * d ← H⁻¹ g for b lanes, by Gaussian elimination. g is column b of H. Overwrites H's upper triangle. A lane whose pivot
+ * is within rounding error of 0 gets d = 0.
  */
 export function eliminate(b: i32, H: usize, stride: usize, d: usize, diagonal: usize): void {
   const bytes = <usize>b << 2;
@@ -239,8 +238,8 @@ export function eliminate(b: i32, H: usize, stride: usize, d: usize, diagonal: u
 }
 
 /**
- * Finds the d that minimizes ½ dᵀHd − g·d with p + d ≥ 0, by some sweeps over the lanes. Lane `free` may be negative.
- * g is overwritten.
+ * Minimizes ½ dᵀHd − g·d subject to p + d ≥ 0, by 8 sweeps of coordinate descent. Lane `free` is unconstrained. g is
+ * overwritten.
  */
 export function project(b: i32, H: usize, stride: usize, p: usize, d: usize, free: i32): void {
   const bytes = <usize>b << 2;

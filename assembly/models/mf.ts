@@ -32,8 +32,8 @@ export function value1(code: usize, values: usize): f32 {
 }
 
 /**
- * Lanes of a user's vector 0 that are learned: all except the constant 1, if there are biases. The constant is lane 1
- * of p, and lane 0 of q.
+ * Mask of the trainable lanes in the first SIMD vector of a user's row. With biases it excludes the constant 1, which
+ * is lane 1 of p (and lane 0 of q).
  */
 // @ts-ignore: decorator
 @inline
@@ -211,10 +211,7 @@ export function dot64(bytes: usize, p: usize, q: usize): f64 {
   return hsum64(f64x2.add(low, high));
 }
 
-/**
- * Σ (v − p·q)² over a block in f64, the training error, without changing any row. The arguments are those of
- * mf_block.
- */
+/** The training error Σ (v − p·q)² of a block, in f64. Changes no row. Arguments: as in mf_block. */
 export function mf_block_error(
   runCount: i32, rowBytes: i32, runs: usize, ix: usize, values: usize, users: usize, items: usize,
   code: usize,
@@ -236,7 +233,7 @@ export function mf_block_error(
   return sum;
 }
 
-/** The row of an id; 0 for an unknown one. */
+/** The row index of an id; 0 for an unknown id. */
 // @ts-ignore: decorator
 @inline
 function rowOf(id: i32, rows: usize): usize {
@@ -245,10 +242,9 @@ function rowOf(id: i32, rows: usize): usize {
 }
 
 /**
- * Predicts `count` ratings: out[j] ← mean + scale · p·q (f32), limited to [low, high]. Adds Σ (value − prediction)²
- * and Σ |value − prediction| to the two f64 at `sums`. `out` or `sums` may be 0. userRow, itemRow: places of the rows
- * of users and items in the tables; 0 if rows have the numbers of their ids. An id of −1 is an unknown user or
- * item: then only the bias of the known side counts.
+ * Predicts `count` ratings: out[j] ← mean + scale · p·q (f32), clamped to [low, high]. Adds Σ (value − prediction)² and
+ * Σ |value − prediction| to the two f64 at `sums`. `out` or `sums` may be 0. userRow, itemRow: map ids to row indices,
+ * or are 0 if ids are row indices. An id of −1 is an unknown user or item: then only the bias of the known side counts.
  */
 export function mf_predict(
   count: i32, rowBytes: i32, bias: i32, mean: f64, scale: f64, low: f64, high: f64,

@@ -1,25 +1,23 @@
-// Nearest neighbours among points that are mostly zeros. Points and rows are lists of entries, with ascending
-// columns:
+// Nearest neighbours among sparse points. Points and query rows are in CSR form, with ascending columns:
 //
-//   starts (i32)  where each begins, and their end      columns (i32), values (f32)
+//   starts (i32)  each row's first entry, then the end      columns (i32), values (f32)
 //
-// The rows are also stored by column, 16 side by side, so that an entry of a point is multiplied by the entries of 16
-// rows at once. The result
+// The query rows are also stored by column, so that one entry of a point is multiplied with 16 rows at once. The result
 //
 //   ‖x − y‖² = ‖x‖² + ‖y‖² − 2 xy
 //
-// has rounding errors. So it only tells which points may be near enough. Their distances are then added up as in
-// neighbours.ts, to the same bits.
+// has rounding errors, so it only selects candidates. Their distances are then computed as in neighbours.ts, to the
+// same bits.
 import { openRow, rowColumns, rowValues } from '../data';
 import { madd } from '../simd';
 import { ROUNDING, enter } from './neighbours';
 
-/** Number of rows that lie side by side. */
+/** Number of query rows processed at once. */
 const SIDE: usize = 16;
 
 /**
- * Appends `count` rows to lists of entries, where `starts` has the end of the lists so far. scales: a factor for each
- * column. work: the bytes that openRow needs.
+ * Appends `count` rows to a CSR matrix; starts[0] holds its current end. scales: a factor for each column.
+ * work: scratch for openRow.
  */
 export function near_entries(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, scales: usize, starts: usize, columns: usize, values: usize, work: usize,
@@ -39,8 +37,8 @@ export function near_entries(
 }
 
 /**
- * Stores rows by column for near_listed: d columns, each with a number for every row, padded to a multiple of 16.
- * After them follows ‖x‖² of every row.
+ * Transposes the rows for near_listed: d dense columns of `count` values, padded to a multiple of 16. One more column
+ * holds ‖x‖² of every row.
  */
 export function near_turn(count: i32, d: i32, starts: usize, columns: usize, values: usize, turned: usize): void {
   const width = (<usize>count + SIDE - 1 & ~(SIDE - 1)) << 2, norms = turned + <usize>d * width;
@@ -57,7 +55,7 @@ export function near_turn(count: i32, d: i32, starts: usize, columns: usize, val
   }
 }
 
-/** ‖x − y‖² for two lists of entries, added up in ascending order of columns. */
+/** ‖x − y‖² for two sparse rows, summed in ascending order of columns. */
 function apart(x: usize, xEnd: usize, xValues: usize, y: usize, yEnd: usize, yValues: usize): f32 {
   let sum: f32 = 0;
   while (x < xEnd || y < yEnd) {
@@ -76,7 +74,7 @@ function apart(x: usize, xEnd: usize, xValues: usize, y: usize, yEnd: usize, yVa
   return sum;
 }
 
-/** ‖x‖² less the largest rounding error that x can cause in a squared distance. start: where the entries of x begin. */
+/** ‖x‖² minus the largest rounding error that x can cause in a squared distance. start: x's element of `starts`. */
 // @ts-ignore: decorator
 @inline
 function certain(start: usize, norm: f32): f32 {
@@ -84,8 +82,8 @@ function certain(start: usize, norm: f32): f32 {
 }
 
 /**
- * Like near_find, for points and rows that are lists of entries (the rows: xStarts, xColumns, xValues). turned: the
- * rows as near_turn stores them. limits: room for an f32 for each row.
+ * Like near_find, for points and query rows (xStarts, xColumns, xValues) in CSR form. turned: the rows as near_turn
+ * stores them. limits: scratch, one f32 per row.
  */
 export function near_listed(
   count: i32, d: i32, xStarts: usize, xColumns: usize, xValues: usize, turned: usize, first: i32, last: i32, starts: usize, columns: usize,

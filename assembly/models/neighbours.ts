@@ -5,17 +5,17 @@
 //   panel   x₀₀ … x₁₅₀  x₀₁ … x₁₅₁  …        x_ij: number j of row i
 //
 // With many columns, gemm.ts computes the products of rows and points. ‖x‖² + ‖y‖² − 2 xy has rounding errors, so it
-// only tells which points may be near enough. Their distances are then added up as for few columns, to the same bits.
-// Of points that are mostly zeros, only the nonzero numbers are multiplied.
+// only selects candidates. Their distances are then computed as for few columns, to the same bits. For sparse points,
+// only the nonzero values are multiplied.
 import { gemm, gemm_pack } from '../linalg/gemm';
 import { log64 } from '../math';
 import { hsum, madd } from '../simd';
 
 const PANEL: usize = 16;
-/** WIDE: from this number of columns on, products are used. SOME: number of points that are multiplied at once. */
+/** WIDE: minimum number of columns for using gemm. SOME: number of points multiplied at once. */
 const WIDE: i32 = 32;
 const SOME: i32 = 128;
-/** For each column, rounding can change a squared distance by this share of ‖x‖² + ‖y‖². */
+/** Rounding error of a squared distance per column, relative to ‖x‖² + ‖y‖². */
 export const ROUNDING: f32 = 2.5e-7;
 
 /** x ← (x − centre) · scale for `count` rows. */
@@ -34,10 +34,7 @@ function turn(count: i32, d: i32, rows: usize, panel: usize): void {
   }
 }
 
-/**
- * Inserts a point into a list of k entries {squared distance (f32), number (i32)}, which is sorted with the nearest
- * first.
- */
+/** Inserts a point into a list of k entries {squared distance f32, index i32}, sorted nearest first. */
 export function enter(list: usize, k: i32, distance: f32, point: i32): void {
   let at = list + (<usize>(k - 1) << 3);
   for (; at > list && load<f32>(at - 8) > distance; at -= 8) store<u64>(at, load<u64>(at - 8));
@@ -58,7 +55,7 @@ export function square(d: i32, x: usize): f32 {
 }
 
 /**
- * sum + x², where both steps are rounded. A fused multiply-add could lead to another order of points than in
+ * sum + x², rounded after each operation. A fused multiply-add could rank points differently from
  * src/models/neighbours/one-row.ts.
  */
 // @ts-ignore: decorator
@@ -67,7 +64,7 @@ function withSquare(sum: v128, x: v128): v128 {
   return f32x4.add(sum, f32x4.mul(x, x));
 }
 
-/** True if any of eight numbers of x or of y is not 0. */
+/** True if any of the next eight values of x or y is nonzero. */
 // @ts-ignore: decorator
 @inline
 function hasAny(x: usize, y: usize): bool {
@@ -92,10 +89,10 @@ function apart(d: i32, x: usize, y: usize): f32 {
   return f32x4.extract_lane(sum, 0);
 }
 
-/** If fewer than one in this many numbers of the points are nonzero, only nonzero numbers are multiplied. */
+/** Points count as sparse if fewer than 1 in RARE values are nonzero. Their zeros are then skipped. */
 const RARE: i32 = 8;
 
-/** Number of nonzero values, in groups of four; a last incomplete group does not count. */
+/** Counts the nonzero values, four at a time. An incomplete last group is ignored. */
 function filled(values: usize, bytes: usize): i32 {
   let count = 0;
   for (const end = values + (bytes & -16); values < end; values += 16) {
@@ -116,7 +113,7 @@ function byColumn(count: i32, d: i32, rows: usize, to: usize): void {
   }
 }
 
-/** Writes the products of a point with `count` rows to z, zBytes apart. columns: the rows by column. Returns ‖point‖². */
+/** Writes the products of a point with `count` rows to z, zBytes apart. columns: from byColumn. Returns ‖point‖². */
 function multiplyRare(count: i32, d: i32, point: usize, columns: usize, sums: usize, z: usize, zBytes: usize): f32 {
   const own = <usize>(count + 3 & -4) << 2, end = point + (<usize>d << 2);
   let norm: f32 = 0;
@@ -136,10 +133,7 @@ function multiplyRare(count: i32, d: i32, point: usize, columns: usize, sums: us
   return norm;
 }
 
-/**
- * Inserts the points among `some` that are near enough into the list of a row. z: the products of the row with these
- * points.
- */
+/** Inserts into a row's list whichever of `some` points are near enough. z: the row's products with these points. */
 function sift(
   d: i32, x: usize, norm: f32, some: i32, first: i32, points: usize, norms: usize, most: f32, z: usize, skip: i32, k: i32,
   list: usize,
@@ -170,7 +164,7 @@ function findWide(
   for (; first < last; first += SOME) {
     const some = min(SOME, last - first), from = points + <usize>first * rowBytes;
     let most: f32 = 0;
-    // The first points show whether most numbers are 0.
+    // The first 8 points decide whether the batch counts as sparse.
     const seen = min(some, 8), isRare = count <= SOME && RARE * filled(from, <usize>seen * rowBytes) < seen * d;
     if (isRare && !isByColumn) byColumn(count, d, rows, panels);
     isByColumn = isRare;
@@ -193,9 +187,9 @@ function findWide(
 }
 
 /**
- * Finds the k nearest of points [first, last) for each of `count` rows, and adds them to the rows' lists. At first a
- * list has infinite distances to point −1. Of equal distances, the first point counts. own: for each row, the number
- * of a point that is left out (i32); 0: none is. work: as in src/memory/products.ts.
+ * Finds the k nearest of points [first, last) for each of `count` rows, and merges them into the rows' lists. Lists
+ * start filled with {infinity, −1}. Ties go to the earlier point. own: for each row, the index (i32) of a point to
+ * skip, or 0 to skip none. work: as in src/memory/products.ts.
  */
 export function near_find(
   count: i32, d: i32, rows: usize, first: i32, last: i32, points: usize, own: usize, k: i32, lists: usize, work: usize,
@@ -237,12 +231,12 @@ export function near_find(
   }
 }
 
-/** Least weight of a vote, so that a neighbour as far away as the next point still counts. */
+/** Minimum weight of a vote, so that a neighbour tied with the first non-voting point still counts. */
 const LEAST: f32 = 1e-3;
 
 /**
- * Weight of a vote by its squared distance. The weight falls from 1 at distance 0 to 0 at the distance of the next
- * point, which has no vote.
+ * Weight of a vote, from its squared distance: 1 at distance 0, falling to 0 at `next`, the squared distance of the
+ * first non-voting point.
  */
 function weightOf(distance: f32, next: f32): f32 {
   return next > 0 && next < Infinity ? max<f32>(1 - sqrt<f32>(distance / next), LEAST) : 1;
@@ -255,9 +249,9 @@ function votesOf(weights: usize, point: i32): f32 {
 }
 
 /**
- * Adds up the votes of the first `most` points of each list of k > most, in the form that assembly/trees/judge.ts
- * reads: the scores of K classes, or the sum of the numbers (K = 0), then the number of votes. targets: those of the
- * points, i32 or f32. weights: the number of votes of each point, f32; 0: all have one.
+ * Adds up the votes of the first `most` points in each list of k > most. The output per row is what
+ * assembly/trees/judge.ts reads: K class scores, or the sum of the targets if K = 0, then the number of votes. targets:
+ * one per point, i32 or f32. weights: votes per point (f32), or 0 for one vote each.
  */
 export function near_votes(
   count: i32, k: i32, most: i32, lists: usize, targets: usize, weights: usize, K: i32, scores: usize,
@@ -292,8 +286,8 @@ function meanOf(list: usize, end: usize, next: f32, targets: usize, weights: usi
 }
 
 /**
- * Like near_votes, with votes that depend on the distance. It writes the logarithms of the shares of K classes, to
- * which `prior` votes are added in equal parts; or the mean of the numbers (K = 0).
+ * Like near_votes, with votes weighted by distance. Writes the log-probabilities of K classes, smoothed by `prior`
+ * votes spread evenly over the classes; or the weighted mean of the targets if K = 0.
  */
 export function near_shares(
   count: i32, k: i32, most: i32, lists: usize, targets: usize, weights: usize, K: i32, prior: f32, scores: usize,

@@ -1,10 +1,10 @@
-// Pairs of rows and their distances after a linear map. Similar rows should be near each other, other rows far apart.
+// Metric learning on pairs of rows: after a linear map, similar rows should be close, and other rows far apart.
 import { hsum } from '../simd';
 
 /**
- * Returns Σ weight · ‖z_i − z_j‖² over pairs (i, j), two u32 each. With a margin, the pairs are to be apart, and the
- * sum is of weight · max(0, margin − ‖z_i − z_j‖²). Adds the gradient with respect to z to U. Z and U: rows of
- * `width` f32, a multiple of 4.
+ * Returns Σ weight · ‖z_i − z_j‖² over pairs (i, j), two u32 each. If margin > 0, the pairs are dissimilar, and each
+ * term is weight · max(0, margin − ‖z_i − z_j‖²). Adds the gradient with respect to z to U. Z and U: rows of `width`
+ * f32, a multiple of 4.
  */
 export function pairs_pull(
   count: i32, width: i32, pairs: usize, weight: f64, margin: f32, Z: usize, U: usize,

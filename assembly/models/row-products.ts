@@ -27,8 +27,8 @@ function splatNext<T>(values: usize): v128 {
 }
 
 /**
- * z[v…v+V) ← bias + Σ x_j W_j for one group of V ≤ 4 vectors. `w` already points at vector v. Pairs are added to two
- * sets of sums in turn, because the additions to one set would wait for each other.
+ * z[v…v+V) ← bias + Σ x_j W_j for one group of V ≤ 4 vectors. `w` already points at vector v. Two sets of accumulators
+ * alternate, to hide the latency of the additions.
  */
 // @ts-ignore: decorator
 @inline

@@ -10,7 +10,7 @@
 // The ridge keeps the system solvable if vectors depend on each other. No step raises the objective.
 import { add, bestCode, gradient, valueOf, weightOf } from './codes';
 
-/** The ridge as a share of the diagonal, which is more than the rounding errors of G. */
+/** The ridge, as a fraction of the diagonal. It exceeds the rounding errors of G. */
 const RIDGE: f64 = 1e-5;
 
 /**
@@ -38,7 +38,7 @@ function factor(
   }
 }
 
-/** s ← L⁻ᵀ s, the step. Returns the share of the step at which the first code becomes 0, at most 1. */
+/** s ← L⁻ᵀ s, the Newton step. Returns the fraction of the step at which the first code reaches 0, at most 1. */
 function reach(m: usize, row: usize, w: usize, chosen: usize, L: usize, s: usize): f64 {
   let share: f64 = 1;
   for (let i = m << 3; i > 0; i -= 8) {
@@ -70,8 +70,8 @@ function walk(m: usize, share: f64, w: usize, chosen: usize, s: usize): usize {
 }
 
 /**
- * W ← the minimum. There are at most `sweeps` sweeps; they end when a sweep changes the codes by at most `tolerance`
- * of their size, both measured as Σ G_tt w_t². Newton steps are used for at most `most` nonzero codes. Returns the
+ * W ← the minimum, by at most `sweeps` sweeps. Stops early when a sweep changes the codes by at most `tolerance` times
+ * their size, both measured as Σ G_tt w_t². Newton steps are used only if at most `most` codes are nonzero. Returns the
  * sum of the objectives. work: 8 most² + 12 most + 4 width bytes.
  */
 export function codes_settle(

@@ -109,8 +109,8 @@ export function mlr_dual_uncentre(
 
 /**
  * Scores `count` rows in f64 with the weights w (d rows, and one for the intercept). Adds {Σ loss, number of rows,
- * number of misclassified rows, Σ KL(α ‖ p)} to the four f64 at `sums`, and Σ (α − e_y) to the K f64 at r. work: 2 ·
- * (d + 16) · 4 + 2 · rowBytes bytes.
+ * number of misclassified rows, Σ KL(α ‖ p)} to the four f64 at `sums`, and Σ (α − e_y) to the K f64 at r.
+ * work: 2 · (d + 16) · 4 + 2 · rowBytes bytes.
  */
 export function mlr_dual_score(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, rowBytes: i32,

@@ -1,7 +1,7 @@
 // Coordinates in which the loss of softmax64.ts has about the same curvature in every direction, separately for each
 // class k:
 //
-//   x̂_jk = u_jk (x_j − m_jk)      m: mean of a column;  u: 1 / root of its variance and the ridge's share;
+//   x̂_jk = u_jk (x_j − m_jk)      m: mean of a column;  u: 1 / √(its variance + the ridge);
 //                                 both weighted by the rows' curvatures h_k
 //
 // The data is not changed. `softmax_enter` converts a gradient to these coordinates, where correlations between
@@ -11,9 +11,8 @@
 import { hsum64 } from '../simd';
 
 /**
- * Computes m and u in place. `means` has Σ h x (d + 1 rows, the last one Σ h); it gets m, and 1/Σ h in the last row.
- * `scales` has Σ h x² (d rows), and gets u. Without `centred`, m = 0. `slack`: added to each variance, as a share of
- * it.
+ * Computes m and u in place. `means` holds Σ h x (d + 1 rows, the last one Σ h); it gets m, and 1/Σ h in the last row.
+ * `scales` holds Σ h x² (d rows), and gets u. Without `centred`, m = 0. Each variance is multiplied by 1 + `slack`.
  */
 export function softmax_coordinates(
   d: i32, K: i32, rowBytes: i32, centred: i32, ridge: f64, slack: f64, means: usize, scales: usize,

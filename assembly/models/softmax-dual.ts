@@ -3,14 +3,14 @@
 //   primal  (1/n) Σ −ln p_{y_i}(x_i) + λ/2 ‖W‖²        W = (1/λn) Σ_i (x_i − x̄)(e_{y_i} − α_i)ᵀ
 //   dual    (1/n) Σ H(α_i) − λ/2 ‖W(α)‖²               α_i a distribution over the classes, Σ α_i = Σ e_{y_i}
 //
-// The subproblem of a row, with all other rows fixed, is α ← argmax H(α) + α·z − (q/2) ‖α − α_old‖² with q = σ(‖x_i −
-// x̄‖² + B²)/λn. Its solution is α = softmax(u) with u = z − q (α − α_old). Two damped Newton steps solve it; the
-// Jacobian I + q (diag p − ppᵀ) is a diagonal plus a matrix of rank one, which Sherman-Morrison's formula inverts
+// The subproblem of a row, with all other rows fixed, is α ← argmax H(α) + α·z − (q/2) ‖α − α_old‖² with
+// q = σ(‖x_i − x̄‖² + B²)/λn. Its solution is α = softmax(u) with u = z − q (α − α_old), found by two damped Newton
+// steps. The Jacobian I + q (diag p − ppᵀ) is diagonal plus rank one, so the Sherman-Morrison formula inverts it
 // (Shalev-Shwartz & Zhang 2013; for several classes 2016; σ = number of partitions, Ma et al. 2015).
 //
 // Columns are centred without changing the data: z = Wᵀx − c (m_i − M) − s with m_i = x_i·x̄, M = ‖x̄‖², c = Σ steps,
-// s = Σ m_i steps. The intercept is a feature with the value B. Its ridge pulls it towards a centre that moves along
-// (method of multipliers), so that in the end the intercept is not penalized.
+// s = Σ m_i steps. The intercept is a feature with the value B. Its ridge pulls it towards a centre that follows it
+// (method of multipliers), so at convergence the intercept is not penalized.
 //
 // The state of one partition's pass is three rows of Kp × f32: bias · c · s. Padding lanes (Kp > K) have α = 0, and a
 // finite score that no maximum and no sum includes.
@@ -19,7 +19,7 @@ import { exp4, log4, log64 } from '../math';
 import { hsum, madd } from '../simd';
 import { addGradient, scores } from './row-products';
 
-/** The largest of the K lanes that are classes. */
+/** The maximum of a row's K values, ignoring the padding. */
 // @ts-ignore: decorator
 @inline
 function maxLane(bytes: usize, mask: v128, at: usize): f32 {
@@ -59,10 +59,7 @@ function softmaxOf(bytes: usize, mask: v128, u: usize, p: usize): f32 {
   return top + <f32>log64(<f64>sum);
 }
 
-/**
- * One damped Newton step for u − z + q (softmax(u) − a) = 0. p is softmax(u), before and after the step. Returns ln Σ
- * e^u.
- */
+/** One damped Newton step for u − z + q (softmax(u) − a) = 0. Keeps p = softmax(u). Returns ln Σ e^u. */
 // @ts-ignore: decorator
 @inline
 function newtonStep(
@@ -126,9 +123,9 @@ function negativeEntropy(bytes: usize, p: usize): f32 {
 }
 
 /**
- * A pass over steps j = first … last − 1 of the order i = (a·j + c) mod n. a and n are coprime, so each (a, c) gives
- * another order of the rows, without an array. Adds two numbers to the f64 at `sums`, for the rows as they were
- * before their steps: Σ KL(α_i ‖ softmax z_i), the duality gap, and Σ −ln p_y, the loss.
+ * Runs steps j = first … last − 1 of a pass, visiting row i = (a·j + c) mod n. a and n are coprime, so each (a, c)
+ * permutes the rows without an array. Adds two f64 to `sums`, both measured before each row's step: the duality gap Σ
+ * KL(α_i ‖ softmax z_i), and the loss Σ −ln p_y.
  *
  *   w             this partition's own weights, d × rowBytes
  *   state         bias, c, s (3 rows)
@@ -184,8 +181,7 @@ export function mlr_dual_pass(
     const logSum = newtonStep(bytes, mask, q, z, ai, u, p, h);
     let entropy = dot(bytes, p, u) - logSum;
 
-    // Halves the step until the subproblem's objective is not lower than before. This always ends at the old point at
-    // the latest.
+    // Backtracking: halves the step until the subproblem's objective is no lower than at the old point.
     for (let attempt = 0; attempt < 30; attempt++) {
       let gain = f32x4.splat(0);
       const halfQ = f32x4.splat(<f32>0.5 * q);
@@ -229,9 +225,7 @@ export function mlr_dual_delta(n: i32, sigma: f32, w: usize, delta: usize): void
   }
 }
 
-/**
- * out ← after − f32(before): n f64, n even, of f32 steps from f64 weights. `after` may lie in the second half of `out`.
- */
+/** out (f64) ← after (f32) − f32(before), for an even n. `after` may lie in the second half of `out`. */
 export function mlr_dual_moved(n: i32, before: usize, after: usize, out: usize): void {
   for (let i: usize = 0; i < <usize>n << 3; i += 16) {
     const begun = f32x4.demote_f64x2_zero(v128.load(before + i));
@@ -256,8 +250,8 @@ export function rows_sum_columns(
 }
 
 /**
- * Prepares `count` rows: dots ← x·mean, norms ← ‖x − mean‖², alpha ← e_y, negEntropy ← 0. mean: d × f32; 0: columns
- * are not centred. Returns Σ norms.
+ * Prepares `count` rows: dots ← x·mean, norms ← ‖x − mean‖², alpha ← e_y, negEntropy ← 0. mean: d × f32, or 0 for no
+ * centring. Returns Σ norms.
  */
 export function mlr_dual_start(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, rowBytes: i32,

@@ -4,7 +4,7 @@
 //   p    = softmax(z),  loss = −ln p_y                padded to 4; the last row is the intercept
 //   G_jk += x_j (p_k − 1[y = k])                      padding stays 0
 //
-// Dense rows are a matrix, for which gemm.ts computes the products. For all other rows, row-products.ts does.
+// gemm.ts computes the products for dense rows, and row-products.ts for all others.
 import { gemm_pack } from '../linalg/gemm';
 import { timesColumns, timesRows } from '../linalg/samples';
 import { exp4, exp64, log64 } from '../math';
@@ -12,14 +12,11 @@ import { high64, hsum, low64, madd } from '../simd';
 import { isDense, openRow, rowColumns, rowValues } from '../data';
 import { addGradient, scores } from './row-products';
 
-/**
- * OPEN: number of dense rows that are multiplied at once. For fewer than FEW rows, packing the weights takes longer
- * than matrix products save.
- */
+/** OPEN: dense rows multiplied at once. FEW: minimum number of rows for which gemm repays packing the weights. */
 const OPEN: i32 = 128;
 const FEW: i32 = 16;
 
-/** The score of one class. `column` is the class's place in w, whose row d is the bias. */
+/** The score of one class. `column` is the address of the class's column in w, whose row d is the bias. */
 // @ts-ignore: decorator
 @inline
 export function scoreOf(n: i32, columns: usize, values: usize, column: usize, rowBytes: usize, d: i32): f32 {
@@ -111,9 +108,10 @@ function gradientDense(
 }
 
 /**
- * Returns Σ loss over `count` rows of a directory, by their weights (f64; 0: all are 1), and adds the gradient to g,
- * not divided by n. w and g have d rows of rowBytes bytes; with `intercept`, row d is the intercept's. Rows with the
- * target −1 are skipped. work: 2 · (d + 16) · 4 + rowBytes bytes; for dense rows as in src/memory/products.ts.
+ * Returns Σ loss over `count` rows of a directory, and adds the gradient to g, not divided by n. Rows with the target
+ * −1 are skipped. weights: one f64 per row, or 0 for weights of 1. w and g have d rows of rowBytes bytes; with
+ * `intercept`, row d is the intercept's.
+ * work: 2 · (d + 16) · 4 + rowBytes bytes; for dense rows as in src/memory/products.ts.
  */
 export function mlr_gradient(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32,
@@ -173,10 +171,10 @@ export function scores64(
 }
 
 /**
- * Scores `count` rows in f64. Writes each row's best class (i32) to `classes` and, if `probabilities` is not 0, the
- * probabilities of the classes (K × f32). Adds {Σ loss, number of rows with a loss, number of misclassified rows} to
- * the three f64 at `sums`, by the rows' weights (f64; 0: all are 1). A row with the target −1 has no loss, but counts
- * as misclassified, since no class is right. work: 2 · (d + 16) · 4 + 2 · rowBytes bytes.
+ * Scores `count` rows in f64. Writes each row's best class (i32) to `classes`, and its K class probabilities (f32) to
+ * `probabilities`, if given. Adds {Σ loss, number of rows with a loss, number of misclassified rows} to the three f64
+ * at `sums`, weighted by `weights` (f64), if given. A row with the target −1 has no loss, but counts as misclassified.
+ * work: 2 · (d + 16) · 4 + 2 · rowBytes bytes.
  */
 export function mlr_evaluate(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32,
@@ -285,9 +283,8 @@ function stepGroup(
  *   delta_j ← −rate · f_j (G_j − m_j G_b) − share · f_j · decay_j · w_j
  *   delta_b ← −rate · f_b G_b − Σ_j m_j delta_j          b: the intercept, the last row, if there is one
  *
- * This equals a step on columns from which the mean m was subtracted, and which were divided by 1/√f. Row j belongs
- * to feature list[j], or to feature j if `list` is 0. steps: {f, f · decay, m, 0} as f32 for each feature; m = 0
- * without an intercept. work: rowBytes.
+ * This equals a plain step on standardized columns, (x − m) √f. Row j belongs to feature list[j], or to feature j if
+ * `list` is 0. steps: {f, f · decay, m, 0} as f32 for each feature; m = 0 without an intercept. work: rowBytes.
  */
 export function mlr_sgd_step(
   rows: i32, rowBytes: i32, intercept: i32, rate: f32, share: f32, list: usize, steps: usize, w: usize,
@@ -316,9 +313,9 @@ export function mlr_sgd_step(
 }
 
 /**
- * Finds the columns that a mini-batch of sparse rows reads. Writes its distinct columns to `list`, in the order in
- * which they appear. Writes a directory of the same rows to `out`, whose columns are places in that list (at
- * `positions`). marks: d × i32, all −1 before and after. Returns the number of distinct columns.
+ * Renumbers the columns of a mini-batch of sparse rows. `list` gets the distinct columns, in order of appearance. `out`
+ * gets a directory of the same rows, whose columns (stored at `positions`) are indices into `list`.
+ * marks: d × i32, all −1 on entry and return. Returns the number of distinct columns.
  */
 export function batch_columns(
   count: i32, directory: usize, marks: usize, list: usize, positions: usize, out: usize,

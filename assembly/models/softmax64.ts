@@ -9,7 +9,7 @@ import { addOuter } from '../linalg/gram';
 import { hsum64 } from '../simd';
 import { addGradient, scores } from './row-products';
 
-/** Place of the largest of the K scores at z, in bytes. Of equal scores, the first one counts. */
+/** Byte offset of the largest of the K scores at z. Ties go to the first. */
 // @ts-ignore: decorator
 @inline
 function largest(K: i32, z: usize): usize {
@@ -71,10 +71,10 @@ function narrow(rowBytes: usize, factor: f64, z: usize, out: usize): void {
 }
 
 /**
- * G += Σ x (p − e_y)ᵀ over `count` rows of a directory; w and g have d rows, and one for the intercept. Adds Σ loss
- * to the first f64 at `sums`, and the number of misclassified rows to the third, by the rows' weights (f64; 0: all
- * are 1). If `chances` is not 0, it gets each row's p as f32, and the second f64 becomes the largest difference
- * between two scores of a row. work: rowBytes + 2 (d + 16) · 4 bytes.
+ * G += Σ x (p − e_y)ᵀ over `count` rows of a directory; w and g have d rows, and one for the intercept. Adds Σ loss to
+ * sums[0] and the number of misclassified rows to sums[2] (f64). Rows are weighted by `weights` (f64), if given. If
+ * `chances` is given, it gets each row's p as f32, and sums[1] tracks the largest spread of a row's scores.
+ * work: rowBytes + 2 (d + 16) · 4 bytes.
  */
 export function softmax_gradient(
   storage: i32, count: i32, directory: usize, d: i32, factor: f32, K: i32, rowBytes: i32, intercept: i32,
@@ -121,9 +121,9 @@ export function softmax_gradient(
  * The curvature of the loss at w, from `count` rows, with h_k = p_k (1 − p_k). Adds Σ h x to `first` (d + 1 rows, the
  * last one Σ h), and Σ h x² to `second` (d rows).
  *
- * From every `step`-th row it also adds to `grams` matrices of (d + 1)² f64 at G, lower triangles. x̂ is the row with
- * a last element 1. With a matrix for each class k, that is Σ h_k x̂ x̂ᵀ; with a single matrix, Σ (1 − Σ p²)/K x̂
- * x̂ᵀ. work: rowBytes + 2 (d + 17) · 4 bytes.
+ * Every `step`-th row also adds to `grams` Gram matrices at G, lower triangles of (d + 1)² f64. With one matrix per
+ * class k it adds h_k x̂ x̂ᵀ; with a single matrix, (1 − Σ p²)/K x̂ x̂ᵀ. x̂ is the row with a 1 appended.
+ * work: rowBytes + 2 (d + 17) · 4 bytes.
  */
 export function softmax_curvature(
   storage: i32, count: i32, directory: usize, d: i32, factor: f32,
@@ -197,7 +197,7 @@ export function softmax_product(
     const columns = rowColumns(storage, directory, pairs), values = rowValues(storage, directory, d, pairs);
     directory += 16;
     scores<f64>(n, columns, values, v, bytes, v + last, a);
-    // f32 has left Σ p only near 1. Dividing by it makes sure that H has no negative direction.
+    // In f32, Σ p is only close to 1. Dividing by it keeps H positive semidefinite.
     let mean = f64x2.splat(0), sum = mean;
     for (let at: usize = 0; at < bytes; at += 16) {
       const p = chancesAt(chances + (at >> 1));

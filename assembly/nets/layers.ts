@@ -1,7 +1,7 @@
 // The parts of a network's layers besides matrix products (linalg/gemm.ts): reading rows, and activations with their
 // gradients. A layer computes z = a W + b from the activations a of the layer before, then its own activations:
 //
-//   a = φ(z + b) · m / keep          m: 1 with the chance `keep`, else 0 (dropout, Srivastava et al. 2014)
+//   a = φ(z + b) · m / keep          m: 1 with probability `keep`, else 0 (dropout, Srivastava et al. 2014)
 //
 // A matrix has a row for each sample, with rowBytes bytes, a multiple of 16. Products never read the padding after
 // the last column.
@@ -15,7 +15,7 @@ const TANH: i32 = 2;
 const SIGMOID: i32 = 3;
 const GELU: i32 = 4;
 
-/** Writes scales · (x − means) to `to`, for the d columns of `count` rows of a directory. work: 2 (d + 16) · 4 bytes. */
+/** Writes scales · (x − means) to `to`, for `count` rows of d columns. work: 2 (d + 16) · 4 bytes. */
 export function net_rows(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, means: usize, scales: usize, toBytes: i32, to: usize,
   work: usize,
@@ -45,7 +45,7 @@ export function net_rows(
   }
 }
 
-/** z ← Σ_j s_j x_j W_j over the nonzero x_j. work: 4 (d + 16) bytes, and for dense rows the bytes that openRow needs. */
+/** z ← Σ_j s_j x_j W_j over the nonzero x_j. work: 4 (d + 16) bytes, plus openRow's scratch for dense rows. */
 export function net_sparse(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, scales: usize, W: usize, rowBytes: i32, z: usize,
   work: usize,
@@ -62,8 +62,8 @@ export function net_sparse(
 }
 
 /**
- * G ← Σ s_j x_j Dᵀ for the columns [first, last) of `list`, with a row of G for each column. The directory numbers
- * the columns by their places in `list`, as batch_columns writes it.
+ * G ← Σ s_j x_j Dᵀ for the columns [first, last) of `list`, with a row of G for each column. The directory's columns
+ * are indices into `list`, as batch_columns writes them.
  */
 export function net_sparse_gradient(
   count: i32, directory: usize, first: i32, last: i32, list: usize, scales: usize, rowBytes: i32, D: usize, G: usize,
@@ -83,7 +83,7 @@ export function net_sparse_gradient(
   }
 }
 
-/** 32 random bits for each of four places. */
+/** 32 random bits for each of four indices. */
 // @ts-ignore: decorator
 @inline
 function mix4(seed: v128, place: v128): v128 {
@@ -94,8 +94,8 @@ function mix4(seed: v128, place: v128): v128 {
 }
 
 /**
- * 1 / keep for kept values, and 0 for dropped ones. The same place of the same row always has the same result, so
- * that the backward pass drops the same values.
+ * Dropout mask: 1 / keep for kept values, 0 for dropped ones. It depends only on seed, row and column, so the backward
+ * pass drops the same values.
  */
 // @ts-ignore: decorator
 @inline
@@ -173,8 +173,8 @@ function forward(
 }
 
 /**
- * z ← z + b, a ← φ(z) m / keep. bias 0: no b is added; a may be z itself. `row`: number of the first row in its
- * batch, on which the dropout mask depends.
+ * z ← z + b, a ← φ(z) m / keep. `bias` may be 0 for no b, and a may be z itself. `row`: index of the first row in its
+ * batch, which seeds the dropout mask.
  */
 export function net_activate(
   kind: i32, count: i32, rowBytes: i32, bias: usize, keep: f32, seed: i32, row: i32, z: usize, a: usize,

@@ -1,9 +1,9 @@
 // Losses of a network's outputs z, which are rows of rowBytes bytes. Each function returns Σ loss in f64, and
-// replaces the outputs by the gradient multiplied by `share`. Labels are in the row directory. weights: records like
-// those of the directory, with the row's weight (f32) in place of the label; 0: all rows weigh 1.
+// replaces the outputs by the gradient multiplied by `share`. Labels are in the row directory. weights: 16-byte records
+// as in the directory, with the row's weight (f32) in the label field; or 0 for weights of 1.
 //
 //   softmax    −ln softmax(z)_y                        squared   ½ e²
-//   logistic   ln(1 + e^−z) of class 1, ln(1 + e^z)    Huber     the same up to |e| = 1, then |e| − ½
+//   logistic   ln(1 + e^∓z) for class 1 and class 0    Huber     the same up to |e| = 1, then |e| − ½
 import { exp64, log1p64, log64 } from '../math';
 import { softmax } from '../models/softmax';
 
@@ -17,8 +17,8 @@ function weightOf(weights: usize, i: usize): f32 {
 }
 
 /**
- * Loss for classes, with K outputs; the logistic loss has one output. A row whose label is no class has no loss and
- * no gradient.
+ * Classification loss, with K outputs; the logistic loss has one. A row with a negative label has no loss and no
+ * gradient.
  */
 export function net_classes_loss(
   kind: i32, count: i32, directory: usize, K: i32, rowBytes: i32, weights: usize, share: f32, z: usize,
@@ -44,7 +44,7 @@ export function net_classes_loss(
   return loss;
 }
 
-/** Returns the loss of an error, and writes its derivative over the output. */
+/** Returns the loss of an error, and overwrites the output z with `share` times its derivative. */
 // @ts-ignore: decorator
 @inline
 function errorLoss(kind: i32, error: f32, share: f32, z: usize): f64 {
@@ -53,7 +53,7 @@ function errorLoss(kind: i32, error: f32, share: f32, z: usize): f64 {
   return large ? size - 0.5 : 0.5 * size * size;
 }
 
-/** Loss for numbers, with one output and the error e = z − (y − mean) · factor. */
+/** Regression loss, with one output and the error e = z − (y − mean) · factor. */
 export function net_numbers_loss(
   kind: i32, count: i32, directory: usize, mean: f64, factor: f64, rowBytes: i32, weights: usize, share: f32, z: usize,
 ): f64 {
@@ -67,8 +67,8 @@ export function net_numbers_loss(
 }
 
 /**
- * Loss of a network that reproduces its input: the d outputs should equal the d columns of x, rows of xBytes bytes.
- * The loss of a row is the mean over the columns.
+ * Reconstruction loss of an autoencoder: the d outputs should equal the d columns of x (row stride xBytes). The loss of
+ * a row is the mean over the columns.
  */
 export function net_columns_loss(
   kind: i32, count: i32, d: i32, xBytes: i32, x: usize, rowBytes: i32, weights: usize, share: f32, z: usize,
@@ -102,9 +102,9 @@ function classLoss(K: usize, y: usize, share: f32, z: usize): f64 {
 }
 
 /**
- * Loss for T targets, whose outputs lie side by side and whose losses are added. sizes (i32): the number of classes
- * of each target, which has as many outputs; 0 for a number, which has one output. targets: T values for each row,
- * classes (i32) or numbers (f32) in the scale of the outputs. The directory has the row's number in place of a label.
+ * Sum of the losses of T targets, whose outputs are concatenated. sizes (i32): each target's number of classes, with
+ * one output per class; or 0 for a numeric target, with one output. targets: T values per row, classes (i32) or numbers
+ * (f32) on the scale of the outputs. The directory's label field holds the row's index into `targets`.
  */
 export function net_targets_loss(
   kind: i32, count: i32, directory: usize, T: i32, sizes: usize, targets: usize, rowBytes: i32, weights: usize, share: f32, z: usize,

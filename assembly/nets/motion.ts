@@ -1,10 +1,10 @@
-// Moves images at random before a network reads them (data augmentation).
+// Data augmentation: shifts and mirrors images at random before a network reads them.
 import { mix } from '../math';
 
 /**
- * Moves each image by up to `shift` pixels horizontally and vertically, and mirrors half of the images if `flip` is
- * 1. Uncovered pixels become 0. The motion depends only on the seed and on the image's number; `first` is that of the
- * first image. work: room for one image.
+ * Shifts each image by up to `shift` pixels horizontally and vertically, and mirrors half of the images if `flip` is 1.
+ * Uncovered pixels become 0. The result depends only on the seed and the image's index, which starts at `first`.
+ * work: room for one image.
  */
 export function net_move(
   count: i32, seed: i32, first: i32, shift: i32, flip: i32, width: i32, height: i32, channels: i32, rowBytes: i32, x: usize,

@@ -2,12 +2,11 @@
 //
 //   ẑ = γ (z − μ) / σ + β
 //
-// A row has rowBytes bytes, a multiple of 16. Sums are first taken over 512 rows and then added up, which keeps
-// rounding errors small. Few rows are normalized at a time, so that they stay in the first-level cache for all
-// columns.
+// A row has rowBytes bytes, a multiple of 16. Sums are taken in blocks of 512 rows, which keeps rounding errors small.
+// Rows are normalized 32 at a time, so that they stay in the L1 cache across all columns.
 import { madd } from '../simd';
 
-/** Added to variances, so that no division is by 0. */
+/** Added to variances to avoid division by 0. */
 const LEAST: f32 = 1e-5;
 const TOGETHER: i32 = 512;
 const CACHED: i32 = 32;
@@ -73,8 +72,8 @@ function add4(kind: i32, count: i32, bytes: usize, z: usize, other: usize, to: u
 }
 
 /**
- * Writes the sums of all columns to `to`. `other`: the place of the means, or the distance in bytes from z to the
- * other matrix.
+ * Writes the sum of each column to `to`. `other`: for SQUARES, the address of the means; for PRODUCTS, the byte offset
+ * from z to the other matrix.
  */
 // @ts-ignore: decorator
 @inline
@@ -95,8 +94,8 @@ function scale(bytes: usize, by: v128, x: usize): void {
 }
 
 /**
- * hat ← (z − μ) / σ and z ← γ hat + β, over `count` rows. `moments` gets μ and σ², a row each; if `known` is set, it
- * already has them. parameters: the rows β and γ.
+ * hat ← (z − μ) / σ and z ← γ hat + β, over `count` rows. `moments` has two rows, μ and σ²: they are read if `known` is
+ * set, else computed. parameters: the rows β and γ.
  */
 export function net_normalize(
   known: i32, count: i32, rowBytes: i32, parameters: usize, moments: usize, z: usize, hat: usize,

@@ -37,8 +37,8 @@ export function net_momentum(
 }
 
 /**
- * v has m and v of each row, one after the other. β₁ and β₂ are arguments, because V8 builds a vector constant anew
- * at each use.
+ * For each row, v holds Adam's m followed by its v. β₁ and β₂ (`first`, `second`) are arguments, because V8 rebuilds a
+ * vector constant at each use.
  */
 export function net_adam(
   count: i32, list: usize, rowBytes: i32, rate: f32, first: f32, second: f32, epsilon: f32, decay: f32, apply: i32, w: usize, v: usize, G: usize,
@@ -63,8 +63,8 @@ export function net_adam(
 }
 
 /**
- * Separates rows for training, which go to the front of `to`, from held-out rows, which go to its end in reverse
- * order. isHeldOut decides by the rows' numbers in the data. Returns the number of rows for training.
+ * Splits a directory: training rows go to the front of `to`, and held-out rows to its end, in reverse order. isHeldOut
+ * decides by each row's index in the data. Returns the number of training rows.
  */
 export function net_hold_out(count: i32, first: i32, seed: i32, limit: f64, from: usize, to: usize): i32 {
   let front = to, back = to + (<usize>count << 4);

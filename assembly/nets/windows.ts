@@ -1,26 +1,21 @@
 // Layers that read images through a window: convolutions, by the matrix product of gemm.ts, and pooling.
 //
-//   z[q] = Σ_t W[t] x[q + t]        q: an output pixel, and where its window begins; t: a pixel and channel of the window
+//   z[q] = Σ_t W[t] x[q + t]        q: an output pixel, and its window's start; t: a pixel and channel of the window
 //
-// Images are pixels by rows, and the channels of a pixel lie side by side. A convolution copies a few images at a
-// time into its work memory, with zeros around them and nothing between their pixels. There a window is `down` runs
-// of across · channels numbers, and the rows of the product's matrices are read directly from these runs. So no
-// matrix of windows is written.
+// Images are stored row by row, channels last. A convolution copies a few images at a time into scratch memory, with a
+// zero border and no padding between pixels. There a window is `down` runs of across · channels values, which the
+// matrix product reads directly. So no im2col matrix is written.
 //
-// A window is a record of i32, which src/models/nets/windows.ts writes. Its last fields are places within the work
-// memory.
+// `window` is a record of i32, written by src/models/nets/windows.ts. Its last fields are offsets into `work`.
 import { addColumn, addRows, close, DEPTH, gemm, gemm_pack, HEAD, multiplyStrips, ROWS, STRIP, TILE } from '../linalg/gemm';
 
-/**
- * The input image: numbers in a pixel, bytes from one pixel to the next and from one sample to the next, width and
- * height.
- */
+/** The input image: values per pixel, pixel stride and sample stride in bytes, width and height. */
 const CHANNELS: usize = 0, PIXEL: usize = 4, SAMPLE: usize = 8, WIDTH: usize = 12, HEIGHT: usize = 16;
-/** The window: its size, its stride, and how far the first window reaches beyond the image's left and top edge. */
+/** The window: its size, its stride, and the padding at the image's left and top edge. */
 const ACROSS: usize = 20, DOWN: usize = 24, STRIDE: usize = 28, LEFT: usize = 32, TOP: usize = 36;
 /** Size of the output image, and number of samples that are copied at once. */
 const OUT_WIDTH: usize = 40, OUT_HEIGHT: usize = 44, TOGETHER: usize = 48;
-/** Places in the work memory: of the windows' places, products by window, panels and images. */
+/** Offsets into `work`: the windows' offsets, the products per window, the panels and the image copies. */
 const PLACES: usize = 52, PRODUCTS: usize = 56, PANELS: usize = 60, IMAGES: usize = 64;
 
 // @ts-ignore: decorator
@@ -64,8 +59,8 @@ function move(add: i32, bytes: usize, from: usize, to: usize): void {
 }
 
 /**
- * Copies `count` samples of x to the images in the work memory, with zeros around them. `back`: adds the images to x
- * instead. Pixels after the last window are left out.
+ * Copies `count` samples of x to `images`, with a zero border. With `back`, adds the images to x instead. Pixels beyond
+ * the last window are skipped.
  */
 function copyImages(window: usize, count: i32, back: i32, x: usize, images: usize): void {
   const channels = field(window, CHANNELS) << 2, pixel = field(window, PIXEL), width = field(window, WIDTH);
@@ -89,8 +84,8 @@ function copyImages(window: usize, count: i32, back: i32, x: usize, images: usiz
 }
 
 /**
- * Writes the places of the windows of `count` output pixels, from pixel `first` on. The last place is repeated three
- * times, to fill the last strip.
+ * Writes the byte offsets of the windows of `count` output pixels, from pixel `first` on. The last offset is repeated
+ * three times, to fill the last strip.
  */
 function findWindows(window: usize, first: i32, count: i32, to: usize): void {
   const width = <i32>field(window, OUT_WIDTH), height = <i32>field(window, OUT_HEIGHT);
@@ -145,10 +140,7 @@ export function net_conv(
   }
 }
 
-/**
- * Adds the gradient with respect to x to G. D: the gradient with respect to z; panels: those of the transposed
- * weights.
- */
+/** Adds the gradient with respect to x to G. D: the gradient with respect to z. panels: Wᵀ, packed. */
 export function net_conv_back(
   window: usize, count: i32, units: i32, rowBytes: i32, D: usize, panels: usize, G: usize, work: usize,
 ): void {
@@ -174,7 +166,7 @@ export function net_conv_back(
   }
 }
 
-/** Packs a strip for `count` weights from number `first` on: the numbers of x that they multiply in `depth` windows. */
+/** Packs a strip for `count` weights from index `first` on: the inputs that they multiply in `depth` windows. */
 function packWeights(
   run: i32, below: usize, first: i32, count: i32, depth: i32, places: usize, images: usize, strip: usize,
 ): void {
@@ -202,8 +194,8 @@ function packWeights(
 }
 
 /**
- * G ← the gradients with respect to the weights [first, last), a row each, over all windows of `count` samples.
- * `add`: adds them to G.
+ * G ← the gradients of the weights [first, last), one row each, summed over all windows of `count` samples. With `add`,
+ * they are added to G.
  */
 export function net_conv_gradient(
   window: usize, add: i32, count: i32, first: i32, last: i32, x: usize, units: i32, rowBytes: i32, D: usize, G: usize,
@@ -266,8 +258,8 @@ function z4(
 }
 
 /**
- * Adds the gradient with respect to x to G. D: the gradient with respect to z. For maxima it goes to the first pixel
- * that has the maximum.
+ * Adds the gradient with respect to x to G. D: the gradient with respect to z. In max pooling it goes to the first
+ * pixel that has the maximum.
  */
 export function net_pool_back(
   mean: i32, window: usize, count: i32, x: usize, rowBytes: i32, D: usize, G: usize,

@@ -1,5 +1,5 @@
-// Parses bags of words with one document a line: `word:count …`, after nothing, a label, or the number of pairs. Also
-// has the later steps on parsed documents.
+// Parses bags of words, one document per line: `word:count …`, optionally preceded by a label or by the number of
+// pairs. Also has the kernels that post-process parsed documents.
 import {
   BAD_COUNT, BAD_INDEX, BAD_TERMS, HIGH_INDEX, HIGH_WORD, LOW_INDEX, NO_COLON, NO_ROOM,
   NUMBER, finish, isBlank, lineEnd, refuse, skipBlanks, skipLine,
@@ -7,7 +7,7 @@ import {
 import { storeLabel } from './labels';
 import { readNumber } from './number';
 
-/** What a line has before its words: nothing (0), a label, or the number of pairs. */
+/** Values of `head`, the field before a line's words: none (0), a label, or the number of pairs. */
 const LABEL: i32 = 1;
 const TERMS: i32 = 2;
 
@@ -17,13 +17,13 @@ export function countOf(value: f64, countMax: i32): i32 {
   return value >= 0 && value <= <f64>countMax && value == floor(value) ? <i32>value : -1;
 }
 
-/** Refuses the text at `at`, which is not `word:`. Its digits end at p. */
+/** Reports an error for the text at `at`, which is not `word:`. Its digits end at p. */
 function refuseWord(state: usize, at: usize, p: usize, line: i32): i32 {
   const bare = p > at && (isBlank(load<u8>(p)) || lineEnd(p) != 0);
   return refuse(state, bare ? NO_COLON : BAD_INDEX, at, line, 0);
 }
 
-/** Returns the end of the text at p. */
+/** Skips to the next blank or line end. */
 function skipText(p: usize): usize {
   while (!isBlank(load<u8>(p)) && lineEnd(p) == 0) p++;
   return p;
@@ -148,7 +148,7 @@ export function i32_total(n: i32, x: usize): f64 {
   return a;
 }
 
-/** The next smaller gap among 1, 4, 10, 23, 57, 132, 301, 701, after which each gap is 2.25 times the one before. */
+/** The next smaller gap of the Shell sort: 1, 4, 10, 23, 57, 132, 301, 701, then growing by a factor of 2.25. */
 function nextGap(gap: i32): i32 {
   if (gap > 701) return max(701, <i32>(<i64>gap * 4 / 9));
   if (gap > 57) return gap > 301 ? 301 : gap > 132 ? 132 : 57;
@@ -183,8 +183,8 @@ function sortBag(n: i32, index: usize, count: usize): void {
 
 /**
  * Converts documents to their final form, in place. A word becomes map[word] − base, or word − base if `map` is 0.
- * Words outside [0, words) and counts of 0 are left out. The words of each document are sorted, and equal words are
- * added up. Entries move together, so that rowStart[0] becomes 0. Returns the number of entries.
+ * Words outside [0, words) and counts of 0 are dropped. The words of each document are sorted, and duplicates are
+ * summed. Entries are compacted, starting at 0. Returns the number of entries.
  */
 export function bag_rows(
   rows: i32, base: i32, words: i32, map: usize, rowStart: usize, index: usize, count: usize,

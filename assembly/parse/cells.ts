@@ -1,12 +1,12 @@
-// Cells of delimited text: where they end, and what their text can mean.
+// Cells of delimited text: finding their ends, unquoting, missing values and hashing.
 //
 // A scan may read up to 16 bytes after the text, so readers keep this much room.
 import { MANY_FIELDS, OPEN_QUOTE, refuse } from './codes';
 
 const QUOTE: u32 = 34;
-/** In the state of a kernel: where the last cell begins and ends, without quotes and blanks around it. */
+/** Offset in `state` of the last cell's start and end, without surrounding quotes and blanks. */
 const CELL: usize = 1024;
-/** In the state of a kernel: the characters that end a cell, three times 16 bytes. */
+/** Offset in `state` of the three characters that end a cell, each splatted to 16 bytes. */
 const ENDS: usize = 1104;
 
 @inline
@@ -20,8 +20,8 @@ export function cellEnd(state: usize): usize {
 }
 
 /**
- * Bytes of the blank at p if it is not ASCII, or of a character without a width: a soft hyphen, a joiner, or a mark
- * of direction or byte order. Otherwise 0.
+ * Byte length of the character at p if it is a non-ASCII blank or has zero width (soft hyphen, joiner, direction mark,
+ * byte order mark). Otherwise 0.
  */
 export function wideBlank(p: usize): usize {
   const c: u32 = load<u8>(p), pair: u32 = load<u16>(p, 1);
@@ -56,13 +56,13 @@ function beforeWide(at: usize, end: usize): usize {
   return end;
 }
 
-/** The beginning of a cell without leading blanks that are not ASCII. */
+/** The start of a cell after trimming non-ASCII blanks. */
 @inline
 export function cellStart(at: usize, end: usize): usize {
   return load<u8>(at) < 0xc2 ? at : behindWide(at, end);
 }
 
-/** The end of a cell without trailing blanks that are not ASCII. */
+/** The end of a cell after trimming non-ASCII blanks. */
 @inline
 export function cellStop(at: usize, end: usize): usize {
   return load<u8>(end - 1) < 128 ? end : beforeWide(at, end);
@@ -95,7 +95,7 @@ export function openEnds(state: usize, delimiter: u32): void {
   v128.store(state, i8x16.splat(10), ENDS + 32);
 }
 
-/** Whether a cell with this first byte surely has no quote in front: a byte order mark begins with 0xef. */
+/** Quick test of a cell's first byte: true if no opening quote can follow. 0xef may begin a byte order mark. */
 @inline
 export function isUnquoted(c: u32): bool {
   return c - 35 < 0xef - 35;
@@ -130,7 +130,7 @@ export function count(at: usize): void {
   store<i32>(at, load<i32>(at) + 1);
 }
 
-/** The quote that closes the text at p, or the line feed if its line ends before. */
+/** The closing quote of the text at p, or the line feed if the line ends first. */
 export function quoteEnd(p: usize): usize {
   const quote = i8x16.splat(34);
   p = search(p, quote, quote);
@@ -138,7 +138,7 @@ export function quoteEnd(p: usize): usize {
   return p;
 }
 
-/** Replaces doubled quotes of [at, end), which a quote follows, by single ones, in place. Returns the new end. */
+/** Replaces doubled quotes in [at, end) by single ones, in place. A quote must follow `end`. Returns the new end. */
 export function unescaped(at: usize, end: usize): usize {
   const quote = i8x16.splat(34);
   let p = search(at, quote, quote), to = p;
@@ -150,11 +150,11 @@ export function unescaped(at: usize, end: usize): usize {
 }
 
 /**
- * Reads the cell at p into the state, and returns its delimiter or line feed; 0 if a quote is not closed. Text after
- * a closing quote belongs to the cell, together with the quotes: `"a" b`.
+ * Reads the cell at p into the state. Returns the address of its delimiter or line feed, or 0 if a quote is not closed.
+ * If text follows the closing quote, as in `"a" b`, the cell keeps the quotes and that text.
  */
 export function readCell(p: usize, state: usize, delimiter: u32): usize {
-  // Joined files have a byte order mark before the quote of their first name.
+  // Concatenated files can have a byte order mark before the quote of their first column name.
   if (load<u32>(p) == 0x22bfbbef) p += 3;
   let c: u32 = load<u8>(p);
   while (c == 32 || (c == 9 && delimiter != 9)) c = load<u8>(++p);
@@ -177,21 +177,21 @@ export function readCell(p: usize, state: usize, delimiter: u32): usize {
   return end;
 }
 
-/** Returns the place after the delimiter at p. Several blanks are one delimiter. */
+/** Skips the delimiter at p. A run of blanks is one delimiter. */
 @inline
 export function nextCell(p: usize, delimiter: u32): usize {
   return delimiter != 32 ? p + 1 : behindBlanks(p);
 }
 
-/** Skips blanks. If a line ends in blanks, this leads to its line feed, as no cell follows them. */
+/** Skips blanks. Trailing blanks lead to the line feed, and start no cell. */
 function behindBlanks(p: usize): usize {
   while (load<u8>(p) == 32 || load<u8>(p) == 9 || load<u8>(p) == 13) p++;
   return p;
 }
 
 /**
- * Returns the line behind a row whose `columns` cells end before p; 0 if a further cell has a text, or an open quote. The
- * row is then refused.
+ * Skips empty extra cells after a row's `columns` cells, starting at p, and returns the start of the next line. If an
+ * extra cell has text or an open quote, it reports an error and returns 0.
  */
 export function behindRow(p: usize, state: usize, delimiter: u32, columns: i32, line: i32): usize {
   let end = readCell(p, state, delimiter);
@@ -204,14 +204,14 @@ export function behindRow(p: usize, state: usize, delimiter: u32, columns: i32, 
   return 0;
 }
 
-/** True if the label [at, end) means that there is none. But + and − are both classes. */
+/** True if [at, end) marks a missing label. Like isMissing, except that "-", "--" and "." are valid classes. */
 export function lacksLabel(at: usize, end: usize): bool {
   if (!isMissing(at, end)) return false;
   const c: u32 = at == end ? 0 : load<u8>(at);
   return c != 45 && c != 46;
 }
 
-/** The text [at, end) of up to 8 bytes as a number, in lower case; unused bytes are 0. Longer texts give 0. */
+/** Packs a text of up to 8 bytes into a u64, in lower case; unused bytes are 0. Longer texts give 0. */
 export function small(at: usize, end: usize): u64 {
   const bytes = end - at;
   if (bytes == 0 || bytes > 8) return 0;
@@ -248,7 +248,7 @@ export function isMissing(at: usize, end: usize): bool {
   }
 }
 
-/** The 16 bytes from FIRST + 16 − n on have ones in the first n. Never written. */
+/** Mask table: the 16 bytes at FIRST + 16 − n begin with n bytes of 0xff. Never written. */
 const FIRST: usize = memory.data<u8>([
   255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255,
   0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,
@@ -260,7 +260,7 @@ function mix(hash: u64, word: u64): u64 {
   return hash ^ (hash >> 32);
 }
 
-/** Hash of the bytes [at, end) and `seed`, for tables of texts. */
+/** Hash of the bytes [at, end) and `seed`, for hash tables. */
 @inline
 export function hashText(at: usize, end: usize, seed: u32): u64 {
   let hash: u64 = (<u64>seed + 1) * 0x9e3779b97f4a7c15 + (end - at);

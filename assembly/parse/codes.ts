@@ -1,4 +1,4 @@
-// Codes that parse kernels return, and places of their results. src/data/parse/codes.ts has the same numbers and
+// Return codes of parse kernels, and the layout of their results. src/data/parse/codes.ts has the same numbers and
 // converts them to messages.
 //
 //   state    0 i32 code     4 u32 address of the offending byte     8 i32 lines read
@@ -45,7 +45,7 @@ export const TWO_READINGS: i32 = 40;
 export const NUMBER: usize = 64;
 export const NOTES: usize = 80;
 
-/** Stops a kernel with `code`, for the byte at `at`, in line `line` and field `field`. */
+/** Records the error `code` for the byte at `at`, in line `line` and field `field`. Returns the code. */
 export function refuse(state: usize, code: i32, at: usize, line: i32, field: i32): i32 {
   store<i32>(state, code);
   store<u32>(state, <u32>at, 4);
@@ -54,7 +54,7 @@ export function refuse(state: usize, code: i32, at: usize, line: i32, field: i32
   return code;
 }
 
-/** Completes the results of a parser that has read all of its text. The other results are in the state already. */
+/** Records success, with the counts of lines, rows and entries. The parser stores its other results itself. */
 export function finish(state: usize, line: i32, rows: i32, entries: i32): i32 {
   store<i32>(state, line, 8);
   store<i32>(state, rows, 12);
@@ -76,7 +76,7 @@ export function lineEnd(p: usize): usize {
   return c == 13 ? longLineEnd(p) : 0;
 }
 
-/** Bytes of CR LF, or of CR CR LF, which files have after one conversion too many. */
+/** Length of CR LF, or of CR CR LF, which a repeated line-ending conversion leaves behind. */
 function longLineEnd(p: usize): usize {
   let q = p + 1;
   while (load<u8>(q) == 13) q++;
@@ -89,13 +89,13 @@ export function skipBlanks(p: usize): usize {
   return p;
 }
 
-/** True if the line at p is a comment that begins with this sign; 0: there are none. `/` stands for two of them. */
+/** True if the line at p is a comment that begins with `sign`. 0 disables comments, and `/` stands for `//`. */
 @inline
 export function isComment(p: usize, sign: u32): bool {
   return sign != 0 && load<u8>(p) == sign && !isCell(p, sign);
 }
 
-/** True for a path, and for the errors of spreadsheets: #N/A, #NV, #DIV/0!, #NAME?. */
+/** True if the line only looks like a comment: a path, or a spreadsheet error (#N/A, #NV, #DIV/0!, #NAME?). */
 function isCell(p: usize, sign: u32): bool {
   let q = p + 1, c: u32 = load<u8>(q);
   if (sign == 47) return c != 47;

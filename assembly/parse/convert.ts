@@ -80,8 +80,8 @@ export function u8_to_f32_rows(
 }
 
 /**
- * Writes values `first` … of a matrix, which are given column by column, to the row-major x. x is f32, or u8 if
- * `bytes` is set. Columns from number `columns` on are left out.
+ * Copies n values of a column-major matrix, from index `first` on, into the row-major x. x is f32, or u8 if `bytes` is
+ * set. Columns from index `columns` on are skipped.
  */
 export function f32_columns_to_rows(
   n: i32, first: f64, rows: i32, columns: i32, stride: i32, bytes: i32, from: usize, x: usize,
@@ -101,9 +101,8 @@ export function f32_columns_to_rows(
 }
 
 /**
- * Writes where the rows of a block begin to rowStart[0 … rows], from the number of entries in counts[0 … rows − 1].
- * Replaces counts[r] by the place of row r's first entry, where the block begins with entry `first`. Returns the
- * number of the first entry of the next block.
+ * Writes the prefix sums of a block's entry counts, counts[0 … rows − 1], to rowStart[0 … rows]. Replaces counts[r]
+ * with first + rowStart[r], the global index of row r's first entry. Returns the next block's `first`.
  */
 export function csr_row_starts(rows: i32, first: i32, counts: usize, rowStart: usize): i32 {
   let sum = 0;
@@ -117,10 +116,7 @@ export function csr_row_starts(rows: i32, first: i32, counts: usize, rowStart: u
   return first + sum;
 }
 
-/**
- * Returns how many of the rows in `counts` have at most `entriesMax` entries together: at least one row, and at most
- * `rowsMax`.
- */
+/** Returns how many leading rows of `counts` fit into `entriesMax` entries: at least 1, at most `rowsMax`. */
 export function csr_take_rows(rowsMax: i32, entriesMax: i32, counts: usize): i32 {
   let sum: i64 = 0;
   for (let r = 0; r < rowsMax; r++) {
@@ -131,8 +127,8 @@ export function csr_take_rows(rowsMax: i32, entriesMax: i32, counts: usize): i32
 }
 
 /**
- * Writes each entry to the place of its row's cursor, which moves on. base: the number of the first row and column.
- * Columns from number `columns` on are left out. Returns 1 if the entries are not those that were counted, else 0.
+ * Appends each entry at its row's cursor. base: the index of the first row and column in the file. Columns from index
+ * `columns` on are skipped. Returns 1 if the entries do not match the earlier count, else 0.
  */
 export function csr_scatter(
   n: i32, base: i32, rows: i32, columns: i32, total: i32, row: usize, column: usize, x: usize,
@@ -152,8 +148,8 @@ export function csr_scatter(
 }
 
 /**
- * Adds 1 to counts[row[i] − base] for the entries whose column is below `columns`. Returns the number of other
- * entries.
+ * Adds 1 to counts[row[i] − base] for each entry whose column is below `columns`. Returns the number of entries dropped
+ * for their column.
  */
 export function csr_count_entries(
   n: i32, base: i32, rows: i32, columns: i32, row: usize, column: usize, counts: usize,

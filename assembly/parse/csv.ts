@@ -17,7 +17,7 @@ export function skipAround(p: usize, delimiter: u32): usize {
   return p;
 }
 
-/** Returns the place after the closing quote of the field that opens at p, or 0 if the line ends first. */
+/** Returns the address after the closing quote of the field that opens at p, or 0 if the line ends first. */
 function skipQuoted(p: usize): usize {
   const quote = quoteEnd(p + 1);
   return load<u8>(quote) == QUOTE ? quote + 1 : 0;
@@ -38,9 +38,9 @@ function skipText(p: usize, delimiter: u32): usize {
  * other fields are numbers. A label's text keeps its quotes.
  *
  *   x         rows × stride f32: the first `keep` features, then zeros
- *   target    rows × i32: number of the label; with numeric = 1 rows × f32: the label itself
- *   numeric   2: numbers of labels, but every text must be a decimal number
- *   notes     1: a feature has a zero in front, such as 01234
+ *   target    rows × i32: index of the label; if numeric = 1, rows × f32: the label's value
+ *   numeric   2: labels are indexed as for 0, but each must be a decimal number
+ *   notes     (in the state) 1 if a feature has a leading zero, as in 01234
  */
 export function parse_csv(
   text: usize, end: usize, state: usize, delimiter: i32, columns: i32, labelColumn: i32, keep: i32,

@@ -1,8 +1,8 @@
-// Reads dates as people write them, from a range of bytes, into days since 1970-01-01. A time of day is a fraction of
-// its day; it is in UTC if the text names a time zone.
+// Parses dates in common human formats into days since 1970-01-01. A time of day becomes the fraction of the day,
+// converted to UTC if the text names a time zone.
 //
-// Most texts have only one possible form. 04/03/2001 has two, and the caller gets the bits of both. It decides by
-// those texts of the whole column that have only one, and then reads again without the other form in `forms`.
+// Most texts match only one form. 04/03/2001 matches two, and the caller gets both bits. The caller decides from the
+// column's unambiguous texts, and then parses again with the other form removed from `forms`.
 import { NUMBER, isBlank } from './codes';
 import { byteAt, digitsAt, lettersAt } from './letters';
 import { WEEKDAY, wordAt } from './month-names';
@@ -42,7 +42,7 @@ function blanksAt(p: usize, end: usize): usize {
   return p;
 }
 
-/** The number of the n ≤ 9 digits at p. */
+/** The value of the n ≤ 9 digits at p. */
 function integerAt(p: usize, n: i32): i32 {
   let value = 0;
   for (let i = 0; i < n; i++) value = value * 10 + <i32>load<u8>(p + i) - 48;
@@ -55,7 +55,7 @@ function yearDigits(p: usize, end: usize): i32 {
   return n == 4 || n == 2 ? n : 0;
 }
 
-/** Converts a year of two digits, which is in 1930 to 2029, as in spreadsheets. */
+/** Expands a two-digit year to 1930 … 2029, as spreadsheets do. */
 function fullYear(year: i32): i32 {
   return year + (year < 30 ? 2000 : 1900);
 }
@@ -79,13 +79,13 @@ function daysOf(year: i32, month: i32, day: i32): f64 {
     const last = month == 2 ? 28 + i32(leap) : 30 + ((month + (month >> 3)) & 1);
     if (day > last) return NaN;
   }
-  // If years begin in March, their leap day is the last one.
+  // Counting years from March puts the leap day last.
   const y = month > 2 ? year : year - 1, m = month > 2 ? month - 3 : month + 9;
   const before = y * 365 + y / 4 - y / 100 + y / 400;
   return <f64>(before + (153 * m + 2) / 5 + day - 1 - 719468);
 }
 
-/** Converts days since 1970-01-01 to years, with the months and days that have passed as a fraction. */
+/** Converts days since 1970-01-01 to a fractional year, such as 2001.25. */
 export function yearsOf(days: f64): f64 {
   const z = <i32>floor(days) + 719468;
   const era = (z >= 0 ? z : z - 146096) / 146097, day = z - era * 146097;
@@ -96,8 +96,8 @@ export function yearsOf(days: f64): f64 {
 }
 
 /**
- * Minutes by which the time zone [p, end) is ahead of UTC, or NaN if the zone is unknown. Local times have no zone,
- * or the word Uhr, which gives 0.
+ * Offset from UTC in minutes of the time zone [p, end), or NaN if it is unknown. An empty text or the German "Uhr"
+ * means local time, and gives 0.
  */
 function zoneMinutes(p: usize, end: usize): f64 {
   if (p == end) return 0;
@@ -137,7 +137,7 @@ function zoneMinutes(p: usize, end: usize): f64 {
   return behind == 0 ? NaN : <f64>(i32(summer) - behind) * 60;
 }
 
-/** The end of a time zone without its name in parentheses: +0100 (Central European Standard Time). */
+/** The end of a time zone after dropping a name in parentheses, as in +0100 (Central European Standard Time). */
 function withoutName(p: usize, end: usize): usize {
   if (end == p || load<u8>(end - 1) != 41) return end;
   let open = p;
@@ -147,7 +147,7 @@ function withoutName(p: usize, end: usize): usize {
   return open;
 }
 
-/** The place behind am, p.m. or a. m. at p; 0 for another text. */
+/** The address after an am/pm marker at p (am, p.m., a. m.), or 0 if there is no marker. */
 function halfEnd(p: usize, end: usize): usize {
   const half = byteAt(p, end) | 32;
   if (half != 97 && half != 112) return 0;
@@ -202,7 +202,7 @@ function clockShare(p: usize, end: usize, plain: bool): f64 {
 }
 
 /**
- * The time after a date, as a fraction of the day. The text is empty, or has a time after a blank, a T, a comma or a
+ * Parses the time after a date, as a fraction of the day. The text is empty, or a time preceded by a blank, T, comma or
  * colon.
  */
 function timeShare(p: usize, end: usize): f64 {
@@ -229,7 +229,7 @@ function keepDays(state: usize, forms: i32, form: i32, days: f64): i32 {
   return form;
 }
 
-/** Skips what is between the parts of a date with a month's name: one separator or blanks, and the words de and del. */
+/** Skips to the next part of a date with a month name: one separator, blanks, and the Spanish "de" or "del". */
 function nextPart(p: usize, end: usize): usize {
   const c = byteAt(p, end);
   p = blanksAt(c == 45 || c == 47 || c == 46 || c == 44 ? p + 1 : p, end);
@@ -287,7 +287,7 @@ function dayNamed(p: usize, n: i32, end: usize, forms: i32, state: usize): i32 {
   return keepDays(state, forms, DAY_NAME, days);
 }
 
-/** Reads 2001-03-04 and 2001-03. p: the place of the year. */
+/** Reads 2001-03-04 and 2001-03, with the year at p. */
 function yearFirst(p: usize, end: usize, forms: i32, state: usize): i32 {
   const separator = byteAt(p + 4, end), year = integerAt(p, 4);
   p = blanksAt(p + 5, end);
@@ -338,17 +338,11 @@ function digitBits(p: usize): i32 {
   return i8x16.bitmask(i8x16.le_u(i8x16.sub(v128.load(p), i8x16.splat(48)), i8x16.splat(9)));
 }
 
-/**
- * Parts of a date besides its days: the weekday, counted from Monday; the month, counted from January; else the hour.
- * All begin with 0.
- */
+/** Date parts for partOf: weekday (Monday = 0) and month (January = 0). Any other value selects the hour. */
 export const WEEKDAY_PART: i32 = 1;
 const MONTH_PART: i32 = 2;
 
-/**
- * Converts the days of a date from UTC to local time. The text [p, end) of the date may have a time zone after its
- * first colon.
- */
+/** Converts `days` from UTC back to local time, if the date's text [p, end) has a time zone after its first colon. */
 export function localDays(days: f64, p: usize, end: usize): f64 {
   // Most dates are too short for a time, or end in 12:30:05.
   if (end - p <= 10) return days;
@@ -386,8 +380,8 @@ function usualTime(p: usize, end: usize): f64 {
 }
 
 /**
- * Reads 2001-03-04 and 04.03.2001, with or without a time. Most dates in tables have these forms, and all of their
- * digits are checked at once. Returns 0 for other texts.
+ * Fast path for the most common forms, 2001-03-04 and 04.03.2001, with or without a time. Checks all digits at once.
+ * Returns 0 for other texts.
  */
 function usualDate(p: usize, end: usize, forms: i32, state: usize): i32 {
   const digits = digitBits(p) & 0x3ff, first = digits == 0x36f;
@@ -433,9 +427,9 @@ function numbered(p: usize, end: usize, forms: i32, state: usize): i32 {
 }
 
 /**
- * Reads the text [p, end), without blanks around it, as a date in one of `forms`. Returns the forms that fit, or 0,
- * and writes the days to state + NUMBER. If two forms fit, these are the days of DAY_FIRST. The byte at `end` must
- * not be part of a number.
+ * Parses the trimmed text [p, end) as a date in one of `forms`. Returns the bits of the matching forms, or 0, and
+ * writes the days to state + NUMBER. If several forms match, the days follow DAY_FIRST. The byte at `end` must not be
+ * part of a number.
  */
 export function date_read(p: usize, end: usize, forms: i32, state: usize): i32 {
   if (end - p >= 10) {

@@ -2,7 +2,7 @@
 import { NUMBER } from './codes';
 import { readNumber } from './number';
 
-/** In the state of a kernel: a number without separators, at most 64 bytes. */
+/** Offset in `state` of a 64-byte buffer for the number without its separators. */
 const PLAIN: usize = 1040;
 
 /** True for a currency sign, a percent sign or a blank. western.ts converts all currency signs to $. */
@@ -17,10 +17,10 @@ function isGrouping(c: u32, decimal: u32): bool {
   return c == 39 || c == 32 || (c == 44 && decimal != 44) || (c == 46 && decimal != 46);
 }
 
-/** The sign of a number in parentheses. */
+/** Value of `sign` for a number in parentheses, which is negative. */
 const INSIDE: u32 = 1;
 
-/** In 1.299,- and 12.--, returns the place of the decimal sign before the missing cents; else the end. */
+/** For prices such as 1.299,- and 12.--, returns the address of the decimal sign. Otherwise returns `end`. */
 function withoutCents(at: usize, end: usize): usize {
   let p = end;
   while (p > at && load<u8>(p - 1) == 45) p--;
@@ -29,8 +29,8 @@ function withoutCents(at: usize, end: usize): usize {
 }
 
 /**
- * Writes the number [at, end) into the state, without thousands separators and the signs around it, and with a line
- * feed at its end. Returns its place, or 0 if the text is no number with this decimal sign.
+ * Copies the number [at, end) to a buffer in the state, without thousands separators, currency and percent signs, and
+ * ends it with a line feed. Returns the buffer, or 0 if the text is not a number with this decimal sign.
  */
 function undress(at: usize, end: usize, state: usize, decimal: u32): usize {
   let out = state + PLAIN;
@@ -57,7 +57,7 @@ function undress(at: usize, end: usize, state: usize, decimal: u32): usize {
     } else end = cents;
   }
   if (sign == 45 || sign == INSIDE) store<u8>(out++, 45);
-  // `pairs` counts groups of two digits, as lakhs and crores have before the last three digits.
+  // `pairs` counts two-digit groups, as in the Indian format 12,34,567.
   let run = 0, groups = 0, pairs = 0, leading = 0, digits = 0, behind = false;
   while (at < end) {
     const c: u32 = load<u8>(at);
@@ -103,8 +103,8 @@ function undress(at: usize, end: usize, state: usize, decimal: u32): usize {
 }
 
 /**
- * The number [at, end) with this decimal sign, or NaN. Thousands are groups of three digits, or of two before the
- * last three. Either all groups are separated or none. −5, (5) and 5- are −5, as in accounting.
+ * Parses [at, end) as a number with this decimal sign, or returns NaN. Digit groups have three digits, or two before
+ * the last three (Indian format). Either all groups are separated or none. (5) and 5- are −5, as in accounting.
  */
 export function dressedNumber(at: usize, end: usize, state: usize, decimal: u32): f64 {
   const plain = undress(at, end, state, decimal);

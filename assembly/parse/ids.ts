@@ -1,14 +1,14 @@
-// Texts that name users or items, and their numbers. Each block of ratings has a table of its own, whose texts stay
-// where they were read. Then one thread at a time enters the texts of its block into a shared table. So a text is
-// looked up there once for each block, and not for each rating.
+// Hash tables that map the names of users or items to numbers. Each block of ratings has its own table, which points
+// into the input text. Then one thread at a time merges its block's table into a shared one. So the shared table is
+// searched once per name and block, not once per rating.
 //
 //   table    0 i32 entries       4 u32 slots − 1     8 u32 slots: × i32 entry + 1, open addressing
 //           12 u32 entries      16 i32 bytes of all texts
-//           20 u32 place of the next text; 0: texts stay where they are
+//           20 u32 address for the next text's copy; 0: texts are not copied
 //           24 u32 numbers: × i32 by entry; 0: the entry is the number
 //           28 i32 1: complete, other texts are unknown   32 i32 numbers given so far
 //           36, 40 i32 lowest and highest, where all texts are integers
-//           44 … of src/data/parse/ids.ts: room, and who may write
+//           44 … used by src/data/parse/ids.ts: capacities and the write lock
 //   entry    0 u32 text    4 i32 bytes    8 u32 hash
 //
 // The number of slots is a power of two. The caller makes sure that at most half of them are used.
@@ -52,7 +52,7 @@ function enter(table: usize, at: usize, bytes: i32, hash: u32): i32 {
   return number;
 }
 
-/** Gives a table `count` slots, a power of two, at `slots`, and enters all entries again. */
+/** Rehashes a table into `count` slots, a power of two, at `slots`. */
 export function ids_slots(table: usize, slots: usize, count: u32): void {
   const entries: usize = load<u32>(table, 12), mask = count - 1, end = load<i32>(table);
   memory.fill(slots, 0, <usize>count << 2);
@@ -107,10 +107,7 @@ function integerAt(at: usize, bytes: i32): i32 {
   return bytes == 0 || value > 2147483646 ? -1 : <i32>value;
 }
 
-/**
- * Returns 1 if all texts are integers below 2^31 − 1 without leading zeros. Then the table gets the lowest and the
- * highest.
- */
+/** Returns 1 if all texts are integers below 2^31 − 1 without leading zeros, and stores their range in the table. */
 export function ids_integers(table: usize): i32 {
   const entries: usize = load<u32>(table, 12), end = load<i32>(table);
   let lowest = i32.MAX_VALUE, highest = -1;
@@ -127,7 +124,7 @@ export function ids_integers(table: usize): i32 {
   return 1;
 }
 
-/** numbers[e] ← the integer of entry e less `base`, if this is in [0, count), else −1. */
+/** numbers[e] ← entry e's integer value minus `base`, if this is in [0, count), else −1. */
 export function ids_values(table: usize, base: i32, count: i32): void {
   const entries: usize = load<u32>(table, 12), end = load<i32>(table);
   const numbers: usize = load<u32>(table, 24);
@@ -139,7 +136,7 @@ export function ids_values(table: usize, base: i32, count: i32): void {
   }
 }
 
-/** Replaces the entries x[i] by their numbers. Entries without a number (−1) get the next ones. */
+/** Replaces each entry x[i] with its number. An entry without a number (−1) gets the next free one. */
 export function ids_number(n: i32, table: usize, x: usize): void {
   const numbers: usize = load<u32>(table, 24);
   let next = load<i32>(table, 32);
@@ -176,7 +173,7 @@ export function ids_texts(table: usize, order: usize, to: usize): usize {
   return to - start;
 }
 
-/** Finds the lines with the given numbers. wanted: n × i32, ascending; places: n × 2 u32, from and to. */
+/** Finds the lines with the given numbers. wanted: n × i32, ascending. places: n pairs of u32, start and end. */
 export function ids_places(text: usize, n: i32, wanted: usize, places: usize): void {
   let line = 0;
   for (let i = 0; i < n; i++, places += 8) {
@@ -192,7 +189,7 @@ export function ids_places(text: usize, n: i32, wanted: usize, places: usize): v
   }
 }
 
-/** Writes the pairs x[i], y[i] in which neither is −1, one after the other, 2 × i32 each. Returns their number. */
+/** Packs the pairs (x[i], y[i]) in which neither is −1 into `to`, 2 × i32 each. Returns their count. */
 export function i32_pairs(n: i32, x: usize, y: usize, to: usize): i32 {
   let found = 0;
   for (let i = 0; i < n; i++) {

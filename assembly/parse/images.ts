@@ -1,5 +1,4 @@
-// Scales images of any size to one size. Pixel i of a line of the result is the mean of the source pixels x, weighted
-// by
+// Resizes images with a triangle filter. Pixel i of an output line is the mean of the source pixels x, weighted by
 //
 //   max(0, 1 − |x + ½ − c| / s)        c = (i + ½) · from / to,  s = max(1, from / to)
 //
@@ -31,7 +30,7 @@ function total(i: i32, size: i32, ratio: f32, reach: f32): f32 {
   return sum;
 }
 
-/** The colours of a pixel on a white background. It has red, green, blue and alpha, two bytes each. */
+/** Composites an RGBA pixel with 16-bit channels onto a white background. */
 @inline
 function wideOnWhite(at: usize): v128 {
   const colours = f32x4.convert_i32x4_u(i32x4.extend_low_i16x8_u(v128.load64_zero(at)));
@@ -41,7 +40,7 @@ function wideOnWhite(at: usize): v128 {
   return f32x4.add(white, f32x4.mul(f32x4.sub(colours, white), f32x4.splat(<f32>alpha / 65535)));
 }
 
-/** Like wideOnWhite, for one byte each. */
+/** Like wideOnWhite, for 8-bit channels. */
 @inline
 function onWhite(at: usize): v128 {
   const bytes = v128.load32_zero(at);
@@ -72,7 +71,7 @@ function add<T>(
       }
       v128.store(line + (<usize>i << 4), f32x4.div(sum, f32x4.splat(weights)));
     }
-    // The lines of the result in which this line has a weight.
+    // The output lines to which this line contributes.
     const from = max<i32>(0, <i32>floor((<f32>y + 0.5 - high) / down - 0.5));
     const to = min<i32>(toHeight - 1, <i32>ceil((<f32>y + 0.5 + high) / down - 0.5));
     for (let j = from; j <= to; j++) {
@@ -88,8 +87,8 @@ function add<T>(
 }
 
 /**
- * Adds `rows` lines of an image of width × height pixels, four bytes each, to the sums of an image of toWidth ×
- * toHeight pixels. The lines begin with number `first`. line: toWidth × 16 bytes of room.
+ * Adds `rows` lines of a width × height RGBA image, from line `first` on, to the sums of a toWidth × toHeight image.
+ * line: scratch of toWidth × 16 bytes.
  */
 export function image_add(
   width: i32, height: i32, first: i32, rows: i32, toWidth: i32, toHeight: i32, pixels: usize, line: usize, sums: usize,

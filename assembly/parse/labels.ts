@@ -1,10 +1,10 @@
-// The distinct label texts of one block. Rows only have the numbers of their labels, so TypeScript reads each text
+// Hash table of the distinct label texts of one block. Rows store only label indices, so TypeScript decodes each text
 // once.
 //
 //   table    0 i32 count    64 … 8192 × i32 slots: entry + 1, open addressing
 //            32832 … 4096 entries of 16 bytes: text address, bytes, line, hash
 //
-// The texts stay where they were read. The slots are 0 at the start of a block.
+// Entries point into the input text. The slots must be 0 at the start of a block.
 
 import { cellStart, cellStop, hashText, sameText } from './cells';
 import { LONG_LABEL, MANY_LABELS, refuse } from './codes';
@@ -13,7 +13,7 @@ const SLOTS: usize = 64;
 const SLOT_MASK: u32 = 8191;
 const ENTRIES: usize = 64 + 8192 * 4;
 
-/** Writes the number of the label [at, end) to `place`. Returns false if the label is refused. */
+/** Writes the index of the label [at, end) to `place`. Returns false if it is too long, or one label too many. */
 export function storeLabel(
   state: usize, table: usize, labelsMax: i32, labelBytesMax: i32, at: usize, end: usize, line: i32,
   field: i32, place: usize,

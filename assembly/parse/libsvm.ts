@@ -9,7 +9,7 @@ import {
 import { storeLabel } from './labels';
 import { fits, readNumber } from './number';
 
-/** Bits of the notes, for lines that were not read literally. */
+/** Bits of the state's `notes`: irregular input that was accepted. */
 const QUERIES: i32 = 1;
 const UNSORTED: i32 = 2;
 const UNLABELLED: i32 = 4;
@@ -24,10 +24,7 @@ function isEnd(p: usize): bool {
   return isBlank(c) || c == COMMENT || lineEnd(p) != 0;
 }
 
-/**
- * Returns the end of the label at p, which is no number; p itself if the line has no label; 0 if the label is
- * refused.
- */
+/** Returns the end of the non-numeric label at p; p itself if the line has no label; 0 if the label is invalid. */
 function readText(p: usize, state: usize, numeric: i32, line: i32): usize {
   let end = p, code = 0;
   for (; !isEnd(end); end++) {
@@ -41,7 +38,7 @@ function readText(p: usize, state: usize, numeric: i32, line: i32): usize {
   return 0;
 }
 
-/** Returns the end of the label at p; p itself if the line has no label; 0 if the label is refused. */
+/** Returns the end of the label at p; p itself if the line has no label; 0 if the label is invalid. */
 function readLabel(p: usize, state: usize, numeric: i32, line: i32): usize {
   const end = readNumber(p, state);
   if (end == 0 || !isEnd(end)) return readText(p, state, numeric, line);
@@ -53,7 +50,7 @@ function readLabel(p: usize, state: usize, numeric: i32, line: i32): usize {
   return 0;
 }
 
-/** Returns the end of the text at p, which means that there is no label; p itself if an entry begins there. */
+/** Skips a missing-label marker at p, such as NA. Returns p itself if an entry begins there. */
 function skipMissing(p: usize): usize {
   let end = p;
   for (; !isEnd(end); end++) if (load<u8>(end) == COLON) return p;
@@ -67,7 +64,7 @@ function queryAt(p: usize): usize {
   return load<u8>(p) == COLON ? skipBlanks(p + 1) : 0;
 }
 
-/** Refuses the text at `at`, which is not `index:`. Its digits end at p. */
+/** Reports an error for the text at `at`, which is not `index:`. Its digits end at p. */
 function refuseIndex(state: usize, at: usize, p: usize, line: i32): i32 {
   return refuse(state, p > at && isEnd(p) ? NO_COLON : BAD_INDEX, at, line, 0);
 }
@@ -89,14 +86,14 @@ function secondPlace(p: usize, i: i32): usize {
 }
 
 /**
- * Parses the lines of [text, end). Entries of columns from number `columns` on are left out and counted.
+ * Parses the lines of [text, end). Entries of columns from index `columns` on are dropped and counted.
  *
  *   base        0, 1, or −1 if it is unknown: then indices are stored as if 1-based, and 0 becomes −1
- *   labelling   0 classes, 1 numbers, 2 labels are not used
- *   target      rows × i32 number of the label, or × f32 the label itself if it is a number. Lines without a
- *               label get −1 as an i32, which is NaN as an f32; they are refused unless `bare` is set
+ *   labelling   0 classes, 1 numbers, 2 labels are ignored
+ *   target      rows × i32: index of the label; or × f32: its value, for numbers. A line without a label is an
+ *               error unless `bare` is set. It then gets −1 as an i32, which is NaN as an f32
  *   rowStart    rows + 1
- *   queries     rows × 2 u32: beginning and end of the group in `qid:group`, 0 without one; or 0: not wanted
+ *   queries     optional, rows × 2 u32: start and end of the group in `qid:group`, or 0 if the line has no qid
  */
 export function parse_libsvm(
   text: usize, end: usize, state: usize, base: i32, columns: i32, indexMax: i32, rowsMax: i32,

@@ -1,4 +1,4 @@
-// Symmetric matrices: files store one half of the cells.
+// Expands symmetric matrices, whose files store only one triangle.
 
 /**
  * Appends the mirrored entries of all n entries off the diagonal, with their values multiplied by `sign`. row,
@@ -35,9 +35,9 @@ function storeCell(x: usize, at: usize, bytes: i32, value: f32): void {
 }
 
 /**
- * Writes values `first` … of the lower half of a size × size matrix to both halves of the row-major x. They are given
- * column by column, with skip = 1 without the diagonal. In the upper half they are multiplied by `sign`. x is u8 if
- * `bytes` is set, else f32. Columns from number `columns` on are left out.
+ * Copies n values of the lower triangle of a size × size matrix, from index `first` on, to both triangles of the
+ * row-major x. They come column by column; skip = 1 means without the diagonal. The upper triangle is multiplied by
+ * `sign`. x is u8 if `bytes` is set, else f32. Columns from index `columns` on are skipped.
  */
 export function f32_half_to_rows(
   n: i32, first: f64, size: i32, skip: i32, sign: f32, columns: i32, stride: i32, bytes: i32,

@@ -1,13 +1,13 @@
 // Reads numbers with a unit, a detection limit, an error or a footnote: 8.2 kg · CHF 70 · 120 m² · <0.1 · 5 ± 2 mg ·
 // 7 [a]
 //
-// A text is split into a number and a unit, whose places are stored in the state. All cells of a column must have the
-// same unit.
+// A text is split into a number and a unit, whose byte ranges are stored in the state. All cells of a column must have
+// the same unit.
 import { small } from './cells';
 import { dressedNumber, isDressing } from './dressed';
 import { byteAt, lettersAt } from './letters';
 
-/** In the state of a kernel: where the number and the unit of the last split text begin and end. */
+/** Offset in `state` of the byte ranges of the number and the unit that splitMeasure found last. */
 const PARTS: usize = 1168;
 const TEXT_BYTES: usize = 48;
 export const UNIT_BYTES: usize = 16;
@@ -27,7 +27,7 @@ function isLetter(c: u32): bool {
   return (c | 32) - 97 <= 25;
 }
 
-/** Bytes of the sign at p for values below or above a limit: < > <= >= ≤ ≥; else 0. */
+/** Byte length of a comparison sign at p (< > <= >= ≤ ≥), or 0. */
 export function limitAt(p: usize, end: usize): usize {
   const c: u32 = load<u8>(p);
   if (c == 60 || c == 62) return p + 1 < end && load<u8>(p, 1) == 61 ? 2 : 1;
@@ -54,7 +54,7 @@ function isAbout(p: usize, n: i32): bool {
   }
 }
 
-/** Bytes at p that say that a number is not exact: ~ ≈ ca. about; else 0. */
+/** Byte length of an approximation marker at p (~ ≈ ca. about), or 0. */
 export function aboutAt(p: usize, end: usize): usize {
   const c = byteAt(p, end);
   if (c == 126) return 1;
@@ -81,7 +81,7 @@ function beginsUnit(p: usize, end: usize): bool {
     return digit - 48 > 9;
   }
   if (isLetter(c) || c == 47) return true;
-  // Characters of several bytes begin at c0 and above. † and ‡, which begin with e2 80, are footnotes.
+  // Multi-byte characters begin at c0 and above. † and ‡, which begin with e2 80, are footnotes.
   return c >= 0xc0 && !(c == 0xe2 && load<u8>(p, 1) == 0x80);
 }
 
@@ -117,7 +117,7 @@ function withoutNote(at: usize, end: usize): usize {
   return end;
 }
 
-/** Bytes of a number's error at p, with the signs around it: ± 5 · +/- 0.3 %; 0 without an error. */
+/** Byte length of an error margin at p, with the signs around it (± 5 · +/- 0.3 %), or 0. */
 function errorAt(p: usize, end: usize): usize {
   const first = p;
   while (p < end && isDressing(load<u8>(p))) p++;
@@ -176,18 +176,18 @@ export function splitMeasure(at: usize, end: usize, state: usize): bool {
   return hasDigit && (p < end || isMarked) ? keepParts(state, at, p, p, end) : false;
 }
 
-/** The number of the last split text, with this decimal sign. */
+/** Parses the number that splitMeasure found last, with this decimal sign. */
 export function splitNumber(state: usize, decimal: u32): f64 {
   return dressedNumber(load<u32>(state, PARTS), load<u32>(state, PARTS + 4), state, decimal);
 }
 
-/** The number [at, end) with this decimal sign, or with the other one if only that is possible. */
+/** Parses [at, end) with this decimal sign, or with the other one if that fails. */
 export function eitherNumber(at: usize, end: usize, state: usize, decimal: u32): f64 {
   const value = dressedNumber(at, end, state, decimal);
   return value == value ? value : dressedNumber(at, end, state, 90 - decimal);
 }
 
-/** Like eitherNumber, for the last split text. */
+/** Like eitherNumber, for the number that splitMeasure found last. */
 export function eitherSplit(state: usize, decimal: u32): f64 {
   return eitherNumber(load<u32>(state, PARTS), load<u32>(state, PARTS + 4), state, decimal);
 }

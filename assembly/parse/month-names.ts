@@ -1,13 +1,13 @@
-// Names of months in English, German, French, Spanish, Italian, Portuguese, Dutch, Danish and Swedish, and of weekdays in the first
-// four languages. Texts have the whole name or its first three letters. Accents are ignored, so août is aout.
+// Month names in English, German, French, Spanish, Italian, Portuguese, Dutch, Danish and Swedish, and weekday names in
+// the first four. A text may have the whole name or its first three letters. Accents are ignored, so août is aout.
 // src/data/cells/month-names.ts has the same names.
 
-/** The number of all weekdays. */
+/** The code for any weekday. Months are 1 to 12. */
 export const WEEKDAY: i32 = 13;
 
 /**
- * Pairs: the first three letters, and the number of the month with a bit for each length that the name can have. The
- * bit for three letters is 16. Never written.
+ * Pairs of u32: a name's first three letters; and its month in the low 4 bits, with bit (length + 1) set for each
+ * length that the name can have. Never written.
  */
 const NAMES: usize = memory.data<u32>([
   0x6a616e, 0x1a1, 0x656e65, 0x041, 0x67656e, 0x101, 0x666562, 0x302,
@@ -30,10 +30,7 @@ const NAME_COUNT: usize = 60;
 /** jui and mar */
 const JUI: u32 = 0x6a7569, MAR: u32 = 0x6d6172;
 
-/**
- * The letters from c3 80 on, and in the same order from c3 a0 on, without their accents; 0 for a character that is no
- * letter. Never written.
- */
+/** Maps UTF-8 c3 80 … 9f, and likewise c3 a0 … bf, to the unaccented letter, or to 0. Never written. */
 const PLAIN: usize = memory.data<u8>([
   97, 97, 97, 97, 97, 97, 0, 99, 101, 101, 101, 101, 105, 105, 105, 105,
   0, 110, 111, 111, 111, 111, 111, 0, 0, 117, 117, 117, 117, 121, 0, 0,
@@ -62,7 +59,7 @@ function nameOf(letters: u32, fourth: u32, length: i32): i32 {
   return 0;
 }
 
-/** Returns 16 times the bytes of the word at p, plus the number of its name; 0 if there is no word. */
+/** Returns (byte length of the word at p) << 4 | (its month, WEEKDAY or 0). Returns 0 if there is no word. */
 export function wordAt(p: usize, end: usize): i32 {
   let at = p, length = 0;
   let letters: u32 = 0, fourth: u32 = 0;

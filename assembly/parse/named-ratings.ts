@@ -1,4 +1,4 @@
-// Parses ratings of users and items with any ids: fields of a delimited line, in columns of any order.
+// Parses ratings from delimited text, where user and item ids can be any text and the columns can be in any order.
 import {
   BAD_NUMBER, DONE, EMPTY_FIELD, LARGE_NUMBER, MANY_FIELDS, NO_ROOM, NUMBER, TWO_READINGS, finish, isBlank,
   isComment, refuse, skipBlanks, skipLine,
@@ -14,12 +14,12 @@ const QUOTE: u32 = 34;
 const COMMA: u32 = 44;
 const COLON: u32 = 58;
 const BLANK: u32 = 32;
-/** In the state of a kernel: where the text of a quoted field begins and ends. */
+/** Offsets in `state` of the start and end of a quoted field's text. */
 const FROM: usize = 80;
 const TO: usize = 84;
 /**
- * In the state of a kernel: number and code of the first line that was left out. Its place and its field are stored
- * as for other errors.
+ * Offsets in `state` of the line number and error code of the first skipped line. Its address and field are stored as
+ * for other errors.
  */
 const LEFT_LINE: usize = 88;
 const LEFT_CODE: usize = 92;
@@ -55,8 +55,8 @@ function fieldEnd(p: usize, delimiter: u32): usize {
 }
 
 /**
- * Returns the place after the quoted field at p, whose text goes into the state. Returns 0 if the quotes are part of
- * the text, because they do not close or other text follows.
+ * Returns the address after the quoted field at p, and stores its text's range in the state. Returns 0 if the quotes
+ * are literal: they do not close, or other text follows.
  */
 function quotedEnd(p: usize, delimiter: u32, state: usize): usize {
   const quote = quoteEnd(p + 1);
@@ -76,8 +76,8 @@ function digits(p: usize, end: usize): bool {
 }
 
 /**
- * Reads the value [from, to), which may have a decimal comma. Returns a code. marks: texts with a known value
- * (table.ts), which is NaN if the text means "not rated"; 0: there are none.
+ * Parses the value [from, to), which may have a decimal comma. Returns a code. marks: optional table of texts with a
+ * known value (table.ts); NaN means "not rated".
  */
 function readValue(from: usize, to: usize, delimiter: u32, state: usize, marks: usize): i32 {
   if (marks != 0 && knownValue(marks, from, to, state + NUMBER)) return DONE;
@@ -95,7 +95,7 @@ function readValue(from: usize, to: usize, delimiter: u32, state: usize, marks: 
   return fits(<f32>load<f64>(state, NUMBER)) ? DONE : LARGE_NUMBER;
 }
 
-/** Bytes of an id. A trailing `.0` of an integer does not count, as some tables with missing cells add it. */
+/** Byte length of an id. A trailing `.0` after an integer is ignored: tables with missing cells sometimes add it. */
 @inline
 function idBytes(from: usize, to: usize): i32 {
   const plain = to - from > 2 && load<u16>(to - 2) == 0x302e && digits(from, to - 2);
@@ -109,14 +109,14 @@ function timeAt(from: usize, to: usize, state: usize): f64 {
 }
 
 /**
- * Parses the lines of [text, end). User, item and value are in their own fields; with valueField = −1 all values are
- * 1. Lines that begin with `comment` (0: none) and lines of empty fields are skipped, as are lines whose value means
- * "not rated" (`marks`). Other fields are skipped, too, but a line with more than `fields` fields is refused.
+ * Parses the lines of [text, end). With valueField = −1 all values are 1. Skips lines that begin with `comment` (0: no
+ * comments), lines of empty fields, and lines whose value means "not rated" (`marks`). Unused fields are ignored, but
+ * more than `fields` fields are an error.
  *
- *   user, item   × i32: numbers in the block's tables of ids, `users` and `items`
- *   times        × f64: the field `timeField` (−1: there is none)
- *   lenient      not 0: lines that would be refused are left out and counted. Lines without a user, an item
- *                or a value are also counted on their own
+ *   user, item   × i32: entries in the block's id tables, `users` and `items`
+ *   times        × f64: the field `timeField`, unless that is −1
+ *   lenient      if set, invalid lines are skipped and counted. Lines without a user, an item or a value are
+ *                also counted separately
  */
 export function parse_named_ratings(
   text: usize, end: usize, state: usize, delimiter: u32, comment: u32, fields: i32, userField: i32,
@@ -201,8 +201,7 @@ export function parse_named_ratings(
     if (!filled || (code == DONE && isNaN(x))) continue;
     if (code != DONE) {
       gaps += i32(code == EMPTY_FIELD);
-      // The error that is reported is that of the first line that cannot be read, if there is one, else that of the
-      // first line with a missing field.
+      // Reports the first unreadable line if there is one, else the first line with a missing field.
       const isWorse = code != EMPTY_FIELD && left == gaps;
       if (left++ > 0 && !isWorse) continue;
       leftAt = wrongAt;

@@ -23,7 +23,7 @@ function scale(mantissa: u64, exponent: i32): f64 {
   return exponent > 38 ? Infinity : value * load<f64>(POWERS + (<usize>exponent << 3));
 }
 
-/** Reads the mantissa again for a text of more than 19 digits. The remaining digits only count for the exponent. */
+/** Slow path for more than 19 digits: rereads the first 19 significant ones. The rest only affect the exponent. */
 function longNumber(p: usize, exponent: i32): f64 {
   let mantissa: u64 = 0;
   let kept = 0, cut = 0, fraction = 0, behind = false;
@@ -47,9 +47,8 @@ function longNumber(p: usize, exponent: i32): f64 {
 }
 
 /**
- * Reads the number at p. After it there must be a byte that is not part of it, at the latest a line feed. Returns the
- * address after the number, with its value at state + NUMBER; 0 if there is no number. Values beyond f32 or f64
- * become Infinity.
+ * Parses the number at p. A terminating byte must follow it, such as the line feed. Returns the address after the
+ * number, with its value at state + NUMBER; or 0 if there is no number. Values beyond f32 or f64 become Infinity.
  */
 export function readNumber(p: usize, state: usize): usize {
   let c: u32 = load<u8>(p);
@@ -94,12 +93,12 @@ export function readNumber(p: usize, state: usize): usize {
   return p;
 }
 
-/** The 16 bytes from WINDOW + n on have ones in the last n. Never written, like the tables below. */
+/** Mask table: the 16 bytes at WINDOW + n end in n bytes of 0xff. Never written, like the tables below. */
 const WINDOW: usize = memory.data<u8>([
   0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,
   255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255,
 ], 16);
-/** Divisors for 0 … 15 digits after the point, and 1 for numbers without a point; then the same for negative numbers. */
+/** Divisors for 0 … 15 digits after the point, then 1 for numbers without a point; then all of these negated. */
 const DIVISORS: usize = memory.data<f64>([
   1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1,
   -1, -1e1, -1e2, -1e3, -1e4, -1e5, -1e6, -1e7, -1e8, -1e9, -1e10, -1e11, -1e12, -1e13, -1e14,
@@ -107,8 +106,8 @@ const DIVISORS: usize = memory.data<f64>([
 ]);
 
 /**
- * Vectors of equal lanes, at the offsets below. V8 builds a constant vector anew at each use, by three instructions;
- * a load is one.
+ * Splatted constants, at the offsets below. V8 rebuilds a constant vector at each use, with three instructions; a load
+ * takes one.
  */
 const LANES: usize = memory.data<u32>([
   0x30303030, 0x30303030, 0x30303030, 0x30303030, 0x76767676, 0x76767676, 0x76767676, 0x76767676,
@@ -116,7 +115,7 @@ const LANES: usize = memory.data<u32>([
 ], 16);
 const ZERO_DIGITS: usize = 0, OVER_NINE: usize = 16, TENS: usize = 32, HUNDREDS: usize = 48, MYRIADS: usize = 64;
 
-/** Ones in the last n of 16 bytes, else zeros. */
+/** Mask of the last n of 16 bytes. */
 @inline
 function lastBytes(n: i32): v128 {
   return v128.load(WINDOW + n);
@@ -134,9 +133,9 @@ function sixteenDigits(d: v128): i64 {
 }
 
 /**
- * Reads the number [at, end) like readNumber, if it has no exponent and at most 16 characters after its sign;
- * otherwise returns NaN. It uses the same few instructions for any length, as they take less time than one
- * mispredicted branch. Reads up to 17 bytes before `end`.
+ * Parses [at, end) like readNumber, if it has no exponent and at most 16 characters after its sign; otherwise returns
+ * NaN. It runs the same few instructions for any length, which is cheaper than one mispredicted branch. Reads up to 17
+ * bytes before `end`.
  */
 @inline
 export function shortNumber(at: usize, end: usize): f64 {
@@ -166,10 +165,7 @@ export function numberOf(at: usize, end: usize, state: usize): f64 {
   return value == value ? value : otherNumber(at, end, state);
 }
 
-/**
- * Reads longer numbers and those with an exponent. Most texts that reach this function are no numbers, and are
- * recognized quickly.
- */
+/** Slow path for long numbers and exponents. Most texts that get here are not numbers, and are rejected early. */
 function otherNumber(at: usize, end: usize, state: usize): f64 {
   const v = v128.load(at, 1), inside = (1 << min(<i32>(end - at) - 1, 16)) - 1;
   const others = i8x16.bitmask(i8x16.gt_u(i8x16.sub(v, i8x16.splat(48)), i8x16.splat(9))) & inside;
@@ -178,13 +174,13 @@ function otherNumber(at: usize, end: usize, state: usize): f64 {
   return readNumber(at, state) == end ? load<f64>(state, NUMBER) : NaN;
 }
 
-/** The digit behind the zero with which the text at p begins, as in 01234; above 9 for other texts. */
+/** If the text at p begins with a zero and another digit, as in 01234, returns that digit. Otherwise above 9. */
 @inline
 export function afterZero(p: usize): u32 {
   return rotr<u32>(<u32>load<u16>(p) - 0x3030, 8);
 }
 
-/** True if the last number that was read fits an f32. */
+/** True if the value is a finite f32. */
 @inline
 export function fits(value: f32): bool {
   return abs(value) <= f32.MAX_VALUE;

@@ -1,6 +1,5 @@
-// Searches text for what parsers cannot read: bytes that are not UTF-8, characters that are not composed (NFC), and
-// carriage returns without a line feed as line ends. ASCII is checked at the speed of the cache, other text ten times
-// as fast as it is parsed.
+// Scans text for input that the parsers cannot read: invalid UTF-8, characters that are not in NFC, and bare carriage
+// returns as line ends. ASCII is checked at cache speed, other text ten times as fast as it is parsed.
 
 /** Bits of the result. src/data/open/oddities.ts has the same bits. */
 const NOT_UTF8: i32 = 1;
@@ -8,15 +7,15 @@ const MAYBE: i32 = 2;
 const CR_ALONE: i32 = 4;
 
 /**
- * Finds pairs of bytes that begin a character that may not be composed. There are tables for the high and the low
- * half of the first byte, and for those of the second byte. They have a bit for each kind of pair:
+ * Lookup tables for byte pairs that may begin a character that is not in NFC. The first four are indexed by the high
+ * and low nibble of the first byte, then of the second. Each kind of pair has a bit:
  *
  *   1   CC, CD           combining accents         2   D9 93–95          Arabic madda, hamza
  *   4   E0 A0–AF         Devanagari to Tamil       8   E0 B0–B7, BC–BF   Telugu to Sinhala, Tibetan
  *   16  E1 80, 85–87, …  Myanmar, Hangul, Greek   32   E2 84             Ohm, Kelvin, Ångström
  *   64  EF A4–AD         compatibility letters   128   ED A0–BF          surrogates
  *
- * The last two tables find only the first bytes, and also E3, with which Japanese voiced marks begin.
+ * The last two tables are a prefilter on the first byte alone. They include E3, which begins Japanese voiced marks.
  */
 const TABLES: usize = memory.data<u8>([
   0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 2, 252, 0,
@@ -42,10 +41,7 @@ function lowHalf(x: v128): v128 {
   return v128.and(x, i8x16.splat(15));
 }
 
-/**
- * The high bit of a lane is set if one of the 16 bytes at p + 3 continues a character where none is open, or does not
- * continue an open one.
- */
+/** UTF-8 check of the 16 bytes at p + 3: sets a lane's high bit for an unexpected or missing continuation byte. */
 @inline
 function broken(p: usize): v128 {
   const second = i8x16.sub_sat_u(v128.load(p, 2), i8x16.splat(0x40));
@@ -55,14 +51,14 @@ function broken(p: usize): v128 {
   return v128.xor(continues, v128.or(second, v128.or(third, fourth)));
 }
 
-/** Not 0 if one of the 16 bytes at p may be the first byte of such a pair. */
+/** Nonzero if one of the 16 bytes at p may be the first byte of a pair in TABLES. */
 @inline
 function suspicious(p: usize): v128 {
   const x = v128.load(p);
   return v128.and(look(4, highHalf(x)), look(5, lowHalf(x)));
 }
 
-/** Not 0 if one of the 16 bytes at p is such a pair together with the next byte. */
+/** Nonzero if one of the 16 bytes at p forms a pair in TABLES with the next byte. */
 @inline
 function loose(p: usize): v128 {
   const x = v128.load(p), next = v128.load(p, 1);
@@ -70,7 +66,7 @@ function loose(p: usize): v128 {
     v128.and(look(0, highHalf(x)), look(1, lowHalf(x))),
     v128.and(look(2, highHalf(next)), look(3, lowHalf(next))),
   );
-  // E3 82 99 and E3 82 9A are voiced marks. E3 82 alone would not do, as the most frequent letters begin with it.
+  // E3 82 99 and E3 82 9A are voiced marks. The third byte is needed, since common kana also begin with E3 82.
   const voiced = v128.and(
     v128.and(i8x16.eq(x, v128.splat<u8>(0xe3)), i8x16.eq(next, v128.splat<u8>(0x82))),
     i8x16.eq(v128.or(v128.load(p, 2), i8x16.splat(3)), v128.splat<u8>(0x9b)),
@@ -78,7 +74,7 @@ function loose(p: usize): v128 {
   return v128.or(pair, voiced);
 }
 
-/** Not 0 if one of the 16 bytes at p is a carriage return before neither a line feed nor another carriage return. */
+/** Nonzero if one of the 16 bytes at p is a CR that is not followed by LF or another CR. */
 @inline
 function alone(p: usize): v128 {
   const cr = i8x16.splat(13), next = v128.load(p, 1);
@@ -87,9 +83,9 @@ function alone(p: usize): v128 {
 }
 
 /**
- * Returns bits for the lines [p, end): 1 for bytes that are not UTF-8; 2 for characters that may be surrogates or not
- * composed; 4 for a carriage return without a line feed as line end. The byte before `end` is a line feed. The 16
- * bytes before p are text of the same file, or 0.
+ * Returns bits for the lines [p, end): 1 for invalid UTF-8; 2 for characters that may be surrogates or not in NFC; 4
+ * for a bare carriage return. The byte before `end` must be a line feed. The 16 bytes before p must be text of the same
+ * file, or 0.
  */
 export function text_oddities(p: usize, end: usize): i32 {
   const cr = i8x16.splat(13);

@@ -4,12 +4,12 @@
 // TypeScript decides the kind of each column (src/data/table/judge.ts) and writes a plan. `table_encode` (table.ts)
 // then reads the same lines by this plan.
 //
-//   facts     a record of 400 bytes a column, whose entries have names below, and in src/data/table/facts.ts
+//   facts     400 bytes per column; the fields are named below and in src/data/table/facts.ts
 //   texts     0 i32 count   64 … 65536 × i32 slots: entry + 1    262208 … entries of 32 bytes:
-//             0 u32 address   4 i32 bytes   8 u64 hash   16 i32 column   20 i32 how often
+//             0 u32 address   4 i32 bytes   8 u64 hash   16 i32 column   20 i32 occurrences
 //            24 i32 1: a plain number
 //
-// Equal texts of a column are read once, and the result counts for each of them.
+// Each distinct text of a column is parsed once, and the result is weighted by its occurrences.
 import { NUMBER, OPEN_QUOTE, finish, isComment, lineEnd, refuse, skipLine } from './codes';
 import {
   behindRow, cellAt, cellEnd, cellStart, cellStop, count, hashText, isMissing, nextCell, openEnds, readCell, sameText,
@@ -29,34 +29,41 @@ const SLOT_MASK: u64 = 65535;
 const ENTRIES: usize = 64 + 65536 * 4;
 const ENTRY: usize = 32;
 
-/** Counts, × i32: of missing cells, of plain numbers, of those with a point or a zero in front, and of steps. */
+/**
+ * Counts (i32) of missing cells and of plain numbers. Among the numbers: FRACTIONS have a decimal point, CODES a
+ * leading zero, STEPS equal the previous number + 1, and RISES exceed it.
+ */
 const MISSING: usize = 0, NUMBERS: usize = 4, FRACTIONS: usize = 8, CODES: usize = 12, STEPS: usize = 16, RISES: usize = 20;
-/** Counts of other texts, which may be several of these: numbers with a decimal point, or a comma, or either, … */
+/** Counts of all other texts, and of texts that parse as numbers with a decimal point, a decimal comma, or either. */
 const OTHERS: usize = 24, POINTS: usize = 28, COMMAS: usize = 32, EITHERS: usize = 36;
-/** … dates of any form, and with a year of two digits first; numbers with < or >; times; none of these … */
+/** Counts of dates, dates with a leading two-digit year, numbers with < or >, times, and unrecognized texts. */
 const DATES: usize = 40, SHORT_YEARS: usize = 44, LIMITS: usize = 48, TIMES: usize = 52, UNREAD: usize = 56;
-/** … numbers with another unit than the column's; dates by form of dates.ts, 6 × i32; numbers with the unit. */
+/** Counts of numbers with a different unit, of dates per form (dates.ts, 6 × i32), and of numbers with the unit. */
 const OTHER_UNITS: usize = 60, FORMS: usize = 64, UNIT_POINTS: usize = 88, UNIT_COMMAS: usize = 92, UNIT_EITHERS: usize = 96;
-/** The line of the first text, × i32, and its place, u32; the number of texts in the table below. */
+/** The line (i32) and address (u32) of the column's first text, and its number of distinct texts in `texts`. */
 const LINE: usize = 100, PLACE: usize = 104, TEXTS: usize = 108;
-/** MANY, i32: 1 if the texts are too many for the table; DATED: if all are dates of one form, and nobody asked for them. */
+/** Flags (i32). MANY: too many texts for the table. DATED: all texts are dates of one form, and `asTexts` is 0. */
 const MANY: usize = 112, DATED: usize = 116;
 /** Bits, i32: 1 a time like 1:02:15, 2 one like 59:30, 4 a unit before its number. */
 const TIME_BITS: usize = 120;
-/** A bit for each unread text, u64, and for each plain number, 32 bytes, by their hashes; the unit, 16 bytes. */
+/** Hash bitmaps of the unrecognized texts (u64) and of the plain numbers (32 bytes). UNIT: the unit, 16 bytes. */
 const UNREAD_BITS: usize = 128, UNIT: usize = 136, NUMBER_BITS: usize = 152;
-/** Bytes of the texts, the first and the last plain number, × f64. */
+/** Total bytes of the texts, and the first and the last plain number, f64 each. */
 const TEXT_BYTES: usize = 184, FIRST: usize = 192, LAST: usize = 200;
 /**
- * Sum, least and largest, 3 × f64: of plain numbers; of those like 1.234, which are not in PLAIN; of texts with a
- * decimal point, and with a comma; of hours; and of days since 1970, with 03/04 in April, in March, and 01/03/04 in 2001.
+ * {sum, minimum, maximum} in f64 for each way to read a cell:
+ *
+ *   PLAIN, GROUPED   plain numbers; GROUPED takes the ones like 1.234, where the point may separate thousands
+ *   POINTED, COMMA   texts read with a decimal point, and with a decimal comma
+ *   HOURS            times, in hours
+ *   …_FIRST          dates in days since 1970, read with the day, the month or a two-digit year first
  */
 const PLAIN: usize = 208, GROUPED: usize = 232, POINTED: usize = 256, COMMA: usize = 280, HOURS: usize = 304;
 const DAYS_FIRST: usize = 328, MONTHS_FIRST: usize = 352, YEARS_FIRST: usize = 376;
-/** Forms of dates that no plain number has. COUNTED_FORMS have a counter each; 20210304T1230 has none. */
+/** Date forms that cannot be plain numbers. COUNTED_FORMS have a counter each; COMPACT (20210304T1230) does not. */
 const COUNTED_FORMS: i32 = 63;
 const DATE_FORMS: i32 = COUNTED_FORMS | COMPACT;
-/** The length of Sat Jan 28 2023 09:00:00 GMT+0100 (Central European Standard Time), with some room */
+/** Maximum length of a date: enough for "Sat Jan 28 2023 09:00:00 GMT+0100 (Central European Standard Time)". */
 const DATE_BYTES: usize = 80;
 
 /** Counts the text [at, end) in the table of texts. Returns false if the column has too many texts for the table. */
@@ -96,7 +103,7 @@ function countText(
   return true;
 }
 
-/** Updates a sum, a least and a largest value by a value that occurs `often` times. */
+/** Updates {sum, minimum, maximum} with a value that occurs `often` times. */
 @inline
 function widen(range: usize, value: f64, often: f64): void {
   store<f64>(range, load<f64>(range) + value * often);
@@ -104,13 +111,13 @@ function widen(range: usize, value: f64, often: f64): void {
   if (value > load<f64>(range, 16)) store<f64>(range, value, 16);
 }
 
-/** True if the number [at, end) has a decimal point. 5e-4 has none, though it is no integer. */
+/** True if the number [at, end) has a decimal point. 5e-4 does not, although it is not an integer. */
 function hasPoint(at: usize, end: usize): bool {
   while (at < end && load<u8>(at) != 46) at++;
   return at < end;
 }
 
-/** Updates the facts by a plain number [at, end). */
+/** Records the plain number [at, end) in the column's facts. */
 function noteNumber(facts: usize, value: f64, at: usize, end: usize): void {
   const last = load<f64>(facts + LAST);
   if (load<i32>(facts + NUMBERS) == 0) store<f64>(facts + FIRST, value);
@@ -135,10 +142,7 @@ function add(at: usize, often: i32): void {
   store<i32>(at, load<i32>(at) + often);
 }
 
-/**
- * Updates the facts by the text [at, end) if it is a number with a decimal point or a decimal comma. Returns false if
- * it is not.
- */
+/** Records the text [at, end) if it is a number with a decimal point or comma. Returns false otherwise. */
 function noteNumberText(facts: usize, at: usize, end: usize, often: i32, state: usize): bool {
   const point = dressedNumber(at, end, state, 46), comma = dressedNumber(at, end, state, 44);
   if (point == point) {
@@ -154,7 +158,7 @@ function noteNumberText(facts: usize, at: usize, end: usize, often: i32, state: 
   return true;
 }
 
-/** True if the last unit found is the column's unit, which is the first one that the column has. */
+/** True if the unit that splitMeasure found last is the column's unit. The first unit seen becomes the column's. */
 function isUnit(facts: usize, state: usize): bool {
   const unit = facts + UNIT, from = unitAt(state), bytes = unitEnd(state) - from;
   if (load<u8>(unit) == 0) memory.copy(unit, from, bytes);
@@ -164,11 +168,11 @@ function isUnit(facts: usize, state: usize): bool {
   return true;
 }
 
-/** Updates the facts by the text [at, end): as a time, as a number with a unit or a limit, or as neither. */
+/** Records the text [at, end) as a time, as a number with a unit or a limit, or as unrecognized. */
 function noteMeasure(facts: usize, at: usize, end: usize, often: i32, state: usize): void {
   const isWord = (<u32>load<u8>(at) | 32) - 97 <= 25 && aboutAt(at, end) == 0;
-  // Few texts that begin with a letter are measures, like CHF 70, CHF 70.- and PT1H20M. Most others are recognized
-  // here, without further steps.
+  // Few texts that begin with a letter are measures, like CHF 70, CHF 70.- and PT1H20M. This cheap test rules out most
+  // others.
   const last: u32 = load<u8>(end - 1), isMeasure = !isWord || last - 48 <= 9 || last == 45 || (load<u8>(at) | 32) == 112;
   const hours = isMeasure && end - at <= 40 ? hoursOf(at, end, false) : NaN;
   if (hours == hours) {
@@ -203,10 +207,7 @@ function noteMeasure(facts: usize, at: usize, end: usize, often: i32, state: usi
   store<u64>(facts + UNREAD_BITS, load<u64>(facts + UNREAD_BITS) | (<u64>1 << (hashText(at, end, 0) & 63)));
 }
 
-/**
- * Updates the facts by the days of the date that `date_read` has just read. If the order of day and month is open,
- * both readings count.
- */
+/** Records the date that `date_read` has just parsed. If it is ambiguous, each reading is recorded. */
 function noteDate(facts: usize, at: usize, end: usize, forms: i32, often: i32, state: usize): void {
   add(facts + DATES, often);
   widen(facts + DAYS_FIRST, load<f64>(state, NUMBER), often);
@@ -218,7 +219,7 @@ function noteDate(facts: usize, at: usize, end: usize, forms: i32, often: i32, s
   widen(facts + YEARS_FIRST, load<f64>(state, NUMBER), often);
 }
 
-/** Updates the facts by the text [at, end), which is no plain number and occurs `often` times. */
+/** Records the text [at, end), which is not a plain number and occurs `often` times. */
 function noteText(facts: usize, at: usize, end: usize, often: i32, state: usize): void {
   add(facts + OTHERS, often);
   store<f64>(facts + TEXT_BYTES, load<f64>(facts + TEXT_BYTES) + <f64>(end - at) * <f64>often);
@@ -233,15 +234,15 @@ function noteText(facts: usize, at: usize, end: usize, often: i32, state: usize)
     if ((rest & 1) != 0) add(facts + FORMS + (form << 2), often);
   }
   if (forms != 0) noteDate(facts, at, end, forms, often, state);
-  // A date is no number, and no number begins with a letter.
+  // A date is never a number, and numbers do not begin with a letter.
   else if ((first | 32) - 97 <= 25 || !noteNumberText(facts, at, end, often, state)) {
     noteMeasure(facts, at, end, often, state);
   }
 }
 
 /**
- * Collects facts about the columns of the lines [text, end). A line may have fewer cells than there are columns; the
- * others count as missing. Further cells must be empty.
+ * Collects facts about the columns of the lines [text, end). Cells that a short line lacks count as missing. Extra
+ * cells must be empty.
  *
  *   asTexts   a byte for each column: 1 if its numbers are counted as texts, too
  *   missing   a table of further texts that mean a missing value (table.ts), or 0

@@ -21,7 +21,7 @@ function hasGap(p: usize, end: usize): bool {
   return false;
 }
 
-/** Returns the place after the separator at p; p itself if there is no separator, or an empty field after it. */
+/** Returns the address after the separator at p; p itself if there is no separator, or an empty field follows. */
 @inline
 function skipSeparator(p: usize, separator: i32): usize {
   const at = p;
@@ -33,7 +33,7 @@ function skipSeparator(p: usize, separator: i32): usize {
   return c == 58 && load<u8>(p, 1) == 58 ? skipBlanks(p + 2) : p;
 }
 
-/** Reads the id at p into `place`. Returns the place after its separator, or 0 if the id is refused. */
+/** Parses the id at p into `place`. Returns the address after its separator, or 0 if the id is invalid. */
 function readId(
   p: usize, state: usize, separator: i32, least: i32, most: i32, line: i32, field: i32, place: usize,
 ): usize {
@@ -47,7 +47,7 @@ function readId(
   const next = skipSeparator(p, separator);
   let code = DONE;
   if (p == at) code = lineEnd(p) != 0 ? EMPTY_FIELD : BAD_ID;
-  // 007 is a name, as the number 7 would not be the same id.
+  // 007 is a name: reading it as the number 7 would merge two different ids.
   else if (separator != MATRIX_MARKET && p - at > 1 && load<u8>(at) == 48) code = BAD_ID;
   else if (id > 2147483646) code = LARGE_ID;
   else if (next == p && lineEnd(p) == 0) code = BAD_ID;

@@ -1,11 +1,11 @@
-// Several ratings of an item by the same user become one, at the place of the first. Blocks are lines of 20 bytes, in
-// the order of the files:
+// Merges a user's repeated ratings of an item into one, at the position of the first. Each block is described by a
+// record of 20 bytes, in file order:
 //
 //   { count, user, item, value, time }     × i32, i32, f32, f64; time 0: there are no times
 //
-// Entries are sorted by user; those of a user are in the order of the files. So a pass over the blocks reaches a
-// user's entries in this order, with a cursor for each user. A call handles the users [from, to) and skips the
-// others. Therefore arrays of entries begin with entry `base`, the first one of user `from`.
+// Entries are numbered by user, and within a user in file order. So a pass over the blocks, with a cursor per user,
+// finds each rating's entry. A call handles only the users [from, to). Entry arrays therefore begin at entry `base`,
+// the first entry of user `from`.
 
 const LINE: usize = 20;
 const SUM: i32 = 0;
@@ -25,10 +25,10 @@ function next(cursors: usize, user: usize): usize {
   return <usize>entry;
 }
 
-// Finds the first entry of each pair of a user and an item. A call handles one block, or some users, so that V8 can
+// Step 1: find the first entry of each (user, item) pair. A call handles one block, or a range of users, so that V8 can
 // optimize the code after the first calls:
 //
-//   pairs_count of each block   pairs_starts   pairs_place of each block   pairs_mark of some users after others
+//   pairs_count of each block   pairs_starts   pairs_place of each block   pairs_mark of each range of users
 //
 // cursors: (users + 1) × i32, 0 at first; pairs_starts replaces them by the users' first entries. first: entries ×
 // i32, the number of the first entry of the same pair.
@@ -86,8 +86,8 @@ export function pairs_mark(
   return repeated;
 }
 
-// Computes one rating for each pair: the sum (how 0), the mean (1) or the latest (2; of equal times the last one).
-// Calls are again for single blocks:
+// Step 2: compute one rating per pair. `how` is 0 for the sum, 1 for the mean, or 2 for the latest (the last one if
+// times are equal). Again, a call handles one block:
 //
 //   pairs_begin   pairs_add of each block   pairs_turn   pairs_keep of each block   pairs_facts of each block
 //
@@ -166,7 +166,7 @@ export function pairs_keep(
   store<u32>(block, <u32>(kept >>> 2));
 }
 
-/** Updates `facts`, { f64 sum, f32 smallest, f32 largest } of all ratings, by a block. */
+/** Adds a block to `facts`, the { f64 sum, f32 minimum, f32 maximum } of all ratings. */
 export function pairs_facts(block: usize, facts: usize): void {
   const value: usize = load<u32>(block, 12), size = <usize>load<u32>(block) << 2;
   let total = load<f64>(facts), low = load<f32>(facts, 8), high = load<f32>(facts, 12);

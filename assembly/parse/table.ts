@@ -1,5 +1,5 @@
-// Reads tables with columns of any kind: rows by a plan, which TypeScript writes when the kinds of the columns are
-// known (src/data/table/plan.ts), and the words of a column.
+// Parses tables with columns of any kind. table_encode reads rows according to a plan, which TypeScript writes once the
+// column kinds are known (src/data/table/plan.ts). table_words collects the words of a column.
 import {
   EMPTY_FIELD, LARGE_NUMBER, NO_ROOM, NUMBER, OPEN_QUOTE, finish, isComment, lineEnd,
   refuse, skipLine,
@@ -18,11 +18,11 @@ import { fits, numberOf } from './number';
 import { western, westernAt } from './western';
 import { text_bag, word_documents } from './words';
 
-/** In the state of a kernel: room for a word, and the counts of text_bag (words.ts). */
+/** Offsets in `state` of text_bag's buffers (words.ts): `word` and `found`. */
 const WORD: usize = 2048;
 const FOUND: usize = 2032;
 
-/** Place of a thread's marks in a table of words. */
+/** Address of a thread's `where` array in a table of words (words.ts). */
 @inline
 function marksOf(table: usize, thread: i32): usize {
   return <usize>load<u32>(table, 52) + ((<usize>thread * <usize>load<u32>(table, 24)) << 2);
@@ -62,25 +62,26 @@ export function table_words(
 }
 
 /**
- * Operations on cells. The plan has a record of 32 bytes for each column of the file. Further records for the same
- * cells follow; each record has the number of the next one for its cell.
+ * The plan has a 32-byte record for each column of the file, with the operation on its cells. Further operations on the
+ * same cells have their records after these, in a linked list.
  */
-//    0 i32 operation   4 i32 column of the data, −1: none   8 i32 decimal sign, or form of dates, or 1: every text is a label
-//   12 i32 column that is 1 if the cell is missing, −1: none   16 i32 bits, except for AS_WORDS
-//   28 i32 next record of the cell, 0: none
-/** If a text has two readings, the recorded form decides. Texts with a single reading may have another form. */
+//    0 i32 operation      4 i32 output column, or −1
+//    8 i32 decimal sign, or date forms, or 1 if every text is a label
+//   12 i32 indicator column for missing cells, or −1      16 i32 flags (below), except for AS_WORDS
+//   28 i32 next record of the cell + 1, or 0
+/** The recorded form only settles ambiguous texts. Unambiguous texts may have any form. */
 const RECORDED: i32 = 1;
-/** Numbers are hours: 14:30. */
+/** Times are read as hours: 14:30 is 14.5. */
 const TIMES: i32 = 2;
 /** 59:30 is 59 minutes and 30 seconds. */
 const MINUTES: i32 = 4;
 /** Any cell, even a number, may be a code for a missing value. */
 const CODES: i32 = 8;
-/** Rows in which this cell is missing are left out, like rows without a label. */
+/** Rows in which this cell is missing are skipped, like rows without a label. */
 const NEEDED: i32 = 16;
 /** The label is a date. */
 const DATED: i32 = 32;
-/** Each value of a date's part has a column of its own. */
+/** A date part is one-hot encoded. */
 const APART: i32 = 64;
 const SKIP: i32 = 0;
 const AS_NUMBER: i32 = 1;
@@ -88,41 +89,38 @@ const AS_TEXT: i32 = 2;
 const AS_DATE: i32 = 3;
 const AS_LABEL: i32 = 4;
 const AS_NUMBER_LABEL: i32 = 5;
-/** The cell names the row: 8 i32 bits, 1 as its id, 2 as its group */
+/** The cell identifies the row. Field 8 (i32) has bits: 1 for the row's id, 2 for its group. */
 const AS_ID: i32 = 6;
 /**
- * The words of the cell, each with a column, from that of field 4 on: 8 i32 map, 16 u32 table of words, 20 i32 shift,
- * 24 i32 words
+ * Bag of words, with one output column per word, starting at the column in field 4. Fields: 8 i32 map, 16 u32 table of
+ * words, 20 i32 shift, 24 i32 number of words.
  */
 const AS_WORDS: i32 = 7;
-/** A part of the date that the previous record has read: 8 i32 which part (dates.ts) */
+/** A part of the date that the column's first record has parsed. Field 8 (i32): which part (dates.ts). */
 const AS_PART: i32 = 8;
-/** Days from one date to another: 8 i32 record of the first date, 20 i32 record of the second */
+/** Days between two dates. Fields 8 and 20 (i32): the records of the first and the second date. */
 const AS_SINCE: i32 = 9;
-/** A known text in this cell means that the line is no row. */
+/** A known text in this cell marks a line that is not a data row. */
 const AS_ROW: i32 = 10;
 const PLAN: usize = 32;
 
-/** All forms of dates.ts except years, because 12 is a typing error and not a year. */
+/** All forms of dates.ts except bare years: a stray 12 is a typo, not a year. */
 const ANY_DATE: i32 = 895;
 
-/**
- * What happens to rows with missing cells: KEEP_GAPS fills them in later, REFUSE_GAPS refuses them, 1 leaves them
- * out.
- */
+/** Values of `gaps`, for missing cells: KEEP_GAPS imputes them later, 1 skips the row, REFUSE_GAPS is an error. */
 const KEEP_GAPS: i32 = 0;
 const REFUSE_GAPS: i32 = 2;
 
-/** Counts that `table_encode` keeps, 96 bytes for each record of the plan. */
-//    0 f64 sum   8 f64 numbers   16 i32 cells that could not be read
-//   20 i32 line, 24 u32 place, 28 i32 bytes of the first of these
-//   32 f64 sum before the last number   40 i32 line of the last number + 1
-//   48 f64 least, 56 f64 largest number   64 f64 the last date
-//   72 f64 least before, 80 f64 largest before   88 i32, 92 i32 lines that changed them + 1
+/** Statistics that `table_encode` keeps, 96 bytes per record of the plan. Previous values let takeBack undo a line. */
+//    0 f64 sum   8 f64 count of numbers   16 i32 unreadable cells
+//   20 i32 line, 24 u32 address, 28 i32 bytes of the first unreadable cell
+//   32 f64 previous sum   40 i32 line of the last number + 1
+//   48 f64 minimum   56 f64 maximum   64 f64 the last date
+//   72 f64 previous minimum   80 f64 previous maximum   88 i32, 92 i32 lines that changed them + 1
 const TALLY: usize = 96;
 const DATE: usize = 64;
 
-/** Adds a number of this line to the sum of its record. */
+/** Adds a number from this line to its record's statistics. */
 @inline
 function addNumber(tally: usize, value: f64, line: i32): void {
   const before = load<f64>(tally);
@@ -142,7 +140,7 @@ function addNumber(tally: usize, value: f64, line: i32): void {
   }
 }
 
-/** Subtracts the numbers of a line that is left out, as they must not change the means. */
+/** Removes the numbers of a skipped line from the statistics, so that they do not change the means. */
 function takeBack(tallies: usize, records: i32, line: i32): void {
   for (let tally = tallies, end = tallies + <usize>records * TALLY; tally < end; tally += TALLY) {
     if (load<i32>(tally, 40) != line + 1) continue;
@@ -153,21 +151,21 @@ function takeBack(tallies: usize, records: i32, line: i32): void {
   }
 }
 
-/** The texts that a plan knows are in a table: 0 i32 count   4 i32 slots − 1   64 … slots */
+/** Hash table of the plan's known texts: 0 i32 count   4 i32 slots − 1   64 … slots */
 const KNOWN_SLOTS: usize = 64;
 const KNOWN: usize = 32;
 
 /**
- * Special columns for known texts in a column of numbers. NOTHING: the text means a missing value. UNIT: it is the
- * unit. VALUE: it stands for a number.
+ * Special values of `to` for known texts in a numeric column. NOTHING: the text means a missing value. UNIT: it is the
+ * column's unit. VALUE: it stands for a number.
  */
 const NOTHING: i32 = -2;
 const UNIT: i32 = -3;
 const VALUE: i32 = -4;
 
 /**
- * Adds the text [at, at + bytes) of a column of the file to the table: it sets column `to` to `value`. The slots are
- * 0 at first.
+ * Registers the text [at, at + bytes) for a column of the file: a cell with this text sets output column `to` to
+ * `value`. The table's slots must start at 0.
  */
 export function table_know(
   table: usize, column: i32, at: usize, bytes: i32, to: i32, value: f64,
@@ -220,8 +218,8 @@ function noteWrong(tally: usize, at: usize, end: usize, line: i32): void {
 }
 
 /**
- * Reads the cell [at, end) as a number by the plan, or returns NaN. If the column has a recorded form, this form
- * decides between two readings. Otherwise the cell must have the form of the plan.
+ * Parses the cell [at, end) as a number by its plan record, or returns NaN. With the flag RECORDED, the record's form
+ * only settles ambiguous texts. Otherwise the cell must have that form.
  */
 function valueOf(
   at: usize, end: usize, todo: usize, table: usize, column: i32, state: usize,
@@ -250,14 +248,14 @@ function valueOf(
 }
 
 /**
- * Reads the lines [text, end) by a plan. Dense rows go to x, as rows × stride f32. With stride 0 rows are sparse, and
- * have their entries in the order of the file's columns. Missing values are NaN, and are filled in later. If there is
- * no more room, it ends early, with the next byte in the state.
+ * Parses the lines [text, end) according to a plan. Dense rows go to x, as rows × stride f32. With stride 0 rows are
+ * sparse, with entries in the order of the file's columns. Missing values are NaN, and are imputed later. If the output
+ * is full, it stops early and stores the address of the next byte in the state.
  *
- *   labelled   1: rows without a label are left out; 0: they get the label −1 or NaN
+ *   labelled   1: rows without a label are skipped; 0: they get the label −1 or NaN
  *   gaps       what happens to rows with other missing cells
  *   records    number of records in the plan
- *   ids        rowsMax × 2 u32: beginning and end of the id of each row; behind them the same of its group
+ *   ids        rowsMax × 2 u32: start and end of each row's id; followed by the same for its group
  */
 export function table_encode(
   text: usize, end: usize, state: usize, delimiter: i32, comment: i32, columns: i32, records: i32, plan: usize,
@@ -391,8 +389,8 @@ export function table_encode(
               value = valueOf(at, last, todo, table, record, state);
             }
             if (value != value && !missing) noteWrong(tally, at, last, line);
-            // Missing truth values get their mean later. Categories have a column for missing cells; a text that is
-            // no category sets no column.
+            // Missing booleans are imputed with their mean later. Categories have a column for missing cells; an
+            // unknown category sets no column.
             if (operation == AS_TEXT && to < 0) {
               out = missing ? load<i32>(todo, 12) : -1;
               if (out < 0) continue;
@@ -473,8 +471,8 @@ export function table_fill_entries(n: i32, means: usize, index: usize, value: us
 }
 
 /**
- * Weighs the words of sparse rows, which have `count` columns from `first` on. The number of occurrences becomes (1 +
- * ln occurrences) · rarity, divided by the root of the sum of squares in the row.
+ * Applies TF-IDF to the word columns [first, first + count) of sparse rows: each count n becomes (1 + ln n) · rarity,
+ * and each row's word values are then scaled to unit L2 norm.
  */
 export function table_weigh(
   rows: i32, rowStart: usize, index: usize, value: usize, first: i32, count: i32, rarity: usize,
@@ -497,7 +495,7 @@ export function table_weigh(
   }
 }
 
-/** Four numbers of a row from number j on, from f32 or u8. */
+/** Loads values [j, j + 4) of a row of f32 or u8, as f32. */
 @inline
 function fourAt(row: usize, j: i32, bytes: bool): v128 {
   if (!bytes) return v128.load(row + (<usize>j << 2));
@@ -527,8 +525,8 @@ function addWeighted(sum: usize, weight: f64, v: f64): void {
 }
 
 /**
- * Computes the sums for weighted means of dense rows. A row's weight is its number in column `weight`. sums: two f64
- * for each column, as in `addWeighted`, then Σ weight. bytes = 1: rows of u8. Rows without a weight do not count.
+ * Computes the sums for weighted means of dense rows. A row's weight is its value in column `weight`; rows without a
+ * positive weight are skipped. sums: two f64 per column, as in `addWeighted`, then Σ weight. bytes = 1: rows of u8.
  */
 export function table_weighted_rows(
   rows: i32, columns: i32, stride: i32, bytes: i32, x: usize, weight: i32, sums: usize,

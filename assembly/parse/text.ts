@@ -1,5 +1,5 @@
-// Parses documents, a line each: the text is the whole line, or one field of a delimited line, which may also have
-// fields for a label, a date and a name. Tables of counts have a word in each column.
+// Parses documents, one per line. The text is the whole line, or one field of a delimited line, which may also have
+// fields for a label, a date and a name. In a table of counts, each column is a word.
 import { countOf } from './bags';
 import { cellAt, cellEnd, isMissing, readCell, small } from './cells';
 import {
@@ -11,10 +11,10 @@ import { storeLabel } from './labels';
 import { readNumber } from './number';
 import { text_bag } from './words';
 
-/** In the state of a kernel: the numbers of unknown words and of bytes that are not UTF-8, and room for a word. */
+/** Offsets in `state` of text_bag's buffers: the counts of unknown words and invalid UTF-8 bytes, and a word. */
 const FOUND: usize = 72;
 const WORD: usize = 128;
-/** A bit of the notes, besides those for the forms of dates: a date has two readings. */
+/** Bit of the notes for an ambiguous date. The lower bits are the date forms. */
 const EITHER: i32 = 1024;
 /** The text `none`, which Python writes for missing values. */
 const NONE: u64 = 0x656e6f6e;
@@ -50,8 +50,8 @@ export function parse_text(
 }
 
 /**
- * The date [p, end) in years; NaN if the text is empty or means a missing value; −Infinity for other texts. Adds the
- * form of the date to the notes.
+ * Parses the date [p, end) as a fractional year. Returns NaN for a missing value, and −Infinity for an invalid text.
+ * Adds the date's form to the notes.
  */
 function readYears(p: usize, end: usize, forms: i32, state: usize): f64 {
   while (p < end && isBlank(load<u8>(p))) p++;
@@ -66,7 +66,7 @@ function readYears(p: usize, end: usize, forms: i32, state: usize): f64 {
   return load<f64>(state, NUMBER);
 }
 
-/** Returns the count [p, end), which is 0 for an empty field, or −1 if the text is no count. */
+/** Parses the count [p, end). Returns 0 for an empty field, and −1 if the text is not a count. */
 function readCount(p: usize, end: usize, countMax: i32, state: usize): i32 {
   while (p < end && isBlank(load<u8>(p))) p++;
   if (p >= end) return 0;
@@ -75,18 +75,18 @@ function readCount(p: usize, end: usize, countMax: i32, state: usize): i32 {
   return countOf(load<f64>(state, NUMBER), countMax);
 }
 
-/** Bits of `lenient`, and the notes on cells that it passed over. */
+/** Bits of `lenient`. Multiplied by PASSED, they are the notes for an invalid date or label that was ignored. */
 const DATES: i32 = 1, LABELS: i32 = 2;
 const PASSED: i32 = 2048;
 
 /**
- * Parses documents from lines with `columns` fields. Label, date and name are in fields of their own (−1: there is
- * none). The text is in field `textField`; or with a countMax that is not 0, all other fields are counts, each of a
- * word, which are numbered without the former. Empty lines are skipped.
+ * Parses documents from lines with `columns` fields. The fields for label, date and name are optional (−1). The text is
+ * in field `textField`. If countMax is not 0, every field except label and name is instead the count of one word; words
+ * are numbered in field order. Empty lines are skipped.
  *
- *   forms      forms that a date may have (dates.ts)     target   rows × i32: number of the label, or −1
- *   dates      rows × f32: years, NaN without a date     names    rows × 2 u32: from and to, without quotes
- *   lenient    bits: 1 a cell that is no date counts as empty, 2 so does a label that is empty or refused
+ *   forms      allowed date forms (dates.ts)             target   rows × i32: index of the label, or −1
+ *   dates      rows × f32: years, NaN without a date     names    rows × 2 u32: start and end, without quotes
+ *   lenient    bits: 1 ignores invalid dates, 2 ignores empty or invalid labels
  */
 export function parse_documents(
   text: usize, end: usize, state: usize, delimiter: i32, columns: i32, textField: i32, labelField: i32,

@@ -57,10 +57,7 @@ function colonHours(p: usize, n: i32, end: usize, minutesFirst: bool): f64 {
   return hours + <f64>half - (first == 12 ? 12 : 0);
 }
 
-/**
- * The kind of a time by its colons: 1 for 1:02:15; 2 for 59:30, whose first number cannot be an hour of the day; else
- * 0.
- */
+/** Classifies a time: 1 for 1:02:15; 2 for 59:30, whose first number cannot be an hour of the day; else 0. */
 export function colonsOf(p: usize, end: usize): i32 {
   const n = digitsAt(p, end);
   if (n == 0 || byteAt(p + n, end) != 58) return 0;
@@ -69,8 +66,8 @@ export function colonsOf(p: usize, end: usize): i32 {
 }
 
 /**
- * Hours in a unit of time [p, end), or NaN for other words. M means minutes; hoursOf refuses it where an ISO duration
- * has months, before the T.
+ * Hours per unit for the unit name [p, end), or NaN for other words. M means minutes; hoursOf rejects it before the T
+ * of an ISO duration, where it means months.
  */
 function unitHours(p: usize, end: usize): f64 {
   switch (small(p, end)) {
@@ -107,8 +104,8 @@ function unitHours(p: usize, end: usize): f64 {
 }
 
 /**
- * The hours of the time of day or duration [p, end), which has no blanks around it, or NaN. 59:30 is hours and
- * minutes, or with `minutesFirst` minutes and seconds.
+ * Parses the trimmed text [p, end), a time of day or a duration, as hours; or returns NaN. 59:30 is hours and minutes,
+ * or with `minutesFirst` minutes and seconds.
  */
 export function hoursOf(p: usize, end: usize, minutesFirst: bool): f64 {
   const negative = byteAt(p, end) == 45;

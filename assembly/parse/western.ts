@@ -2,12 +2,12 @@
 // 2021年3月4日. src/data/cells/western.ts does the same.
 import { wideBlank } from './cells';
 
-/** In the state of a kernel: the converted cell. */
+/** Offset in `state` of the buffer for the converted cell. */
 const WESTERN: usize = 1200;
 /** Longer texts are not converted, as they are neither numbers nor dates. */
 const TEXT_BYTES: usize = 300;
 
-/** The zeros of scripts whose ten digits have successive code points. Never written. */
+/** Code point of the digit 0 in each script whose ten digits are consecutive. Never written. */
 const ZEROS: usize = memory.data<u16>([
   0x660, 0x6f0, 0x7c0, 0x966, 0x9e6, 0xa66, 0xae6, 0xb66, 0xbe6, 0xc66, 0xce6, 0xd66, 0xde6, 0xe50, 0xed0, 0xf20,
   0x1040, 0x17e0, 0x1810,
@@ -41,8 +41,8 @@ function signAt(p: usize, bytes: usize): u32 {
   const point = bytes == 2
     ? ((first & 31) << 6) | second
     : ((first & 15) << 12) | (second << 6) | (load<u8>(p, 2) & 63);
-  // Blanks with a width become a blank. Soft hyphens, joiners, and marks of direction and byte order have no width,
-  // and are left out.
+  // Visible spaces become a blank. Zero-width characters (soft hyphens, joiners, direction and byte order marks) are
+  // dropped.
   if (wideBlank(p) > 0) {
     return point == 0xa0 || point - 0x2000 <= 10 || point == 0x202f || point == 0x3000 ? 32 : NOTHING;
   }

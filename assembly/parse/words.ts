@@ -1,29 +1,28 @@
-// Splits texts into words, and gives the words numbers, in a table that all loader threads fill at the same time.
+// Tokenizer: splits texts into words, and numbers the words in a hash table that all loader threads fill concurrently.
 //
-//   table    0 i32 entries     4 i32 bytes of texts     8 i32 1: it was full
+//   table    0 i32 entries     4 i32 bytes of texts     8 i32 1: the table has overflowed
 //           12 i32 slots − 1  16 u32 slots: × i32 entry + 1, open addressing
-//           20 u32 entries    24 i32 entries at most    28 u32 texts   32 i32 bytes at most
+//           20 u32 entries    24 i32 maximum entries    28 u32 texts   32 i32 maximum bytes
 //           36 u32 letters: 0x20000 × u32, what a code point becomes in a word (below)
-//           40 i32 entries from 0 that are stop words   44 i32 code points of the shortest word
-//           48 i32 1: complete, words that it has not are unknown
-//           52 u32 where of thread 0, threads × entries at most × i32
-//           56 i32 1: two words side by side count, too, as `not good`   60 i32 bits: 1 so do numbers, 2 and tags
-//   entry    0 u32 text    4 i32 bytes    8 u32 hash   12 i32 documents that have it
+//           40 i32 number of stop words, which are the first entries   44 i32 minimum word length in code points
+//           48 i32 1: the table is complete, so new words are unknown
+//           52 u32 the `where` arrays of text_bag: threads × maximum entries × i32
+//           56 i32 1: bigrams such as `not good` count too   60 i32 bits: 1 numbers count too, 2 HTML tags do
+//   entry    0 u32 text    4 i32 bytes    8 u32 hash   12 i32 number of documents with the word
 //
-// A word is a longest run of letters, marks and digits, in lower case. A joiner (apostrophe, hyphen) between two of
-// them belongs to the word, and so do ++ and # after a letter: c++, c#. A pictograph is a word of its own. ASCII
-// digits alone are a word only if numbers count. letters[c] is 0 for characters that separate words, or the
-// lower-case code point, or one of these bits:
+// A word is a maximal run of letters, marks and digits, in lower case. A joiner (apostrophe, hyphen) between two of
+// them belongs to the word, and so do ++ and # after a letter: c++, c#. A pictograph is a word of its own. A run of
+// ASCII digits is a word only if numbers count. letters[c] is 0 for a separator, or the lower-case code point, or one
+// of these flags with a payload:
 //
-//   JOINER   with the joiner's own ASCII form
-//   PARTS    with up to three ASCII letters of 7 bits: fi for a ligature, none for a soft hyphen, which is only
-//            visible at the end of a line
-//   ALONE    with the code point of a pictograph
+//   JOINER   the joiner's ASCII form
+//   PARTS    up to three ASCII letters of 7 bits: "fi" for that ligature, none for a soft hyphen
+//   ALONE    the code point of a pictograph
 
-// Threads synchronize in only two places: a new entry gets its number and the place of its text by atomic additions,
+// Threads synchronize in only two places. A new entry gets its number and the space for its text by atomic additions,
 // and a complete entry is put into its slot by compare-and-swap. If two threads add the same word, one of them leaves
-// an unused entry, whose `documents` stay 0. The numbers of words depend on the timing of the threads, so they are
-// replaced when all texts have been read.
+// an unused entry, whose `documents` stays 0. Word numbers depend on thread timing, so words are renumbered once all
+// texts are read.
 
 import { sameText } from './cells';
 
@@ -32,11 +31,11 @@ const PARTS: u32 = 0x40000000;
 const ALONE: u32 = 0x20000000;
 const BITS: u32 = 0x1fffffff;
 const WORD_BYTES: usize = 64;
-/** After the room for a word: the previous word, and then the pair of both. */
+/** Offset in the word buffer of the previous word, which is extended in place to the bigram. */
 const PAIR: usize = 80;
 const LETTERS_END: u32 = 0x20000;
 
-/** Returns the number of the word [at, at + bytes), which is added if it is new; −1 if the table is complete or full. */
+/** Returns the number of the word [at, at + bytes). A new word is added, or gives −1 in a complete or full table. */
 function internWord(table: usize, at: usize, bytes: i32, hash: u32): i32 {
   const mask = load<u32>(table, 12);
   const slots: usize = load<u32>(table, 16), entries: usize = load<u32>(table, 20);
@@ -136,7 +135,7 @@ function letterAt(p: usize, bytes: usize, letters: usize): u32 {
   return c < LETTERS_END ? load<u32>(letters + (<usize>c << 2)) : c;
 }
 
-/** Writes c ≥ 0x80 as UTF-8. Returns the place after it. */
+/** Writes c ≥ 0x80 as UTF-8. Returns the address after it. */
 function putChar(at: usize, c: u32): usize {
   if (c < 0x800) {
     store<u8>(at, 0xc0 | (c >> 6));
@@ -163,8 +162,8 @@ function width(p: usize): usize {
 }
 
 /**
- * Returns what the next character becomes in a word and, from bit 32 on, the number of bytes up to its end. Invisible
- * characters are skipped. The result is 0 at the end of the text, and for bytes that are not UTF-8.
+ * Returns (bytes consumed) << 32 | letters[c] for the next visible character c. Returns 0 at the end of the text, and
+ * for invalid UTF-8.
  */
 @inline
 function nextLetter(p: usize, end: usize, letters: usize): u64 {
@@ -178,7 +177,7 @@ function nextLetter(p: usize, end: usize, letters: usize): u64 {
   return 0;
 }
 
-/** Returns the next visible character from p on. */
+/** Skips invisible characters from p on. */
 function nextSeen(p: usize, end: usize, letters: usize): usize {
   while (p < end) {
     const bytes = width(p);
@@ -198,8 +197,8 @@ function signBytes(p: usize, end: usize, letters: usize): usize {
 }
 
 /**
- * Returns the end of the HTML tag or character reference that begins before p, like `<br>` and `&nbsp;`; p if there
- * is none.
+ * Skips an HTML tag or character reference, like `<br>` or `&nbsp;`, whose `<` or `&` is at p − 1. Returns p if there
+ * is no such markup.
  */
 function behindMarkup(p: usize, end: usize): usize {
   if (p >= end) return p;
@@ -221,10 +220,7 @@ function behindMarkup(p: usize, end: usize): usize {
   return p;
 }
 
-/**
- * Counts an entry in a document that has n distinct entries so far. Returns the new number of entries, or −1 if there
- * is no room.
- */
+/** Counts an entry in a document with n distinct entries so far. Returns the new n, or −1 if the output is full. */
 @inline
 function counted(entry: i32, where: usize, n: i32, entriesMax: i32, index: usize, count: usize): i32 {
   const cell = where + (<usize>entry << 2), known = load<i32>(cell);
@@ -241,8 +237,8 @@ function counted(entry: i32, where: usize, n: i32, entriesMax: i32, index: usize
 }
 
 /**
- * Returns the entry of the pair of the word [word, at) and the previous word, which has `before` bytes at word +
- * PAIR; −1 if the pair is unknown.
+ * Returns the entry of the bigram of the previous word (`before` bytes at word + PAIR) and the word [word, at), or −1
+ * if it is unknown.
  */
 function pairOf(table: usize, word: usize, at: usize, before: usize): i32 {
   const pair = word + PAIR, size = at - word;
@@ -256,10 +252,10 @@ function pairOf(table: usize, word: usize, at: usize, before: usize): i32 {
  * Writes the distinct words of the document [p, end) and their counts to `index` and `count`. Returns their number,
  * or −1 if it exceeds entriesMax.
  *
- *   where   × i32 for every word of the table: the word's place in `index`. It needs no clearing, since the
- *           place only counts if `index` has the word there
- *   word    room for a word, and for three if pairs count
- *   found   2 × i32, to which are added: the numbers of unknown words, and of bytes that are not UTF-8
+ *   where   an i32 per word of the table: the word's position in `index`. It needs no clearing, since a position
+ *           is valid only if `index` has the word there
+ *   word    buffer for one word, or for three if bigrams count
+ *   found   2 × i32, accumulated: the counts of unknown words and of invalid UTF-8 bytes
  */
 export function text_bag(
   p: usize, end: usize, table: usize, where: usize, word: usize, found: usize, entriesMax: i32,
@@ -352,7 +348,7 @@ export function text_bag(
   return n;
 }
 
-/** Adds 1 to `documents` of each listed entry. The list has every word of a document once. */
+/** Adds 1 to `documents` of each listed entry. `index` lists the distinct words of one document. */
 export function word_documents(n: i32, table: usize, index: usize): void {
   const entries = <usize>load<u32>(table, 20) + 12;
   for (let i = 0; i < n; i++, index += 4) {

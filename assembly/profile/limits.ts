@@ -1,8 +1,8 @@
-// Kernels that reach the limits of the machine, for src/profile/limits.ts to time. They are a separate module, so
-// that no run loads them.
+// Microbenchmarks of the machine's peak rates, timed by src/profile/limits.ts. They are a separate module, so that no
+// run loads them.
 import { madd } from '../simd';
 
-/** Reads n bytes in order, a multiple of 128, with eight independent results. */
+/** Reads n bytes in order, a multiple of 128, into eight independent accumulators. */
 export function limit_read(n: i32, x: usize): i32 {
   let a = v128.load(x), b = a, c = a, d = a, e = a, f = a, g = a, h = a;
   for (const end = x + <usize>n; x < end; x += 128) {
@@ -31,9 +31,9 @@ export function limit_copy(n: i32, from: usize, to: usize): void {
 }
 
 /**
- * Repeats 12 independent multiply-adds of four f32 lanes n times, which are 96 operations each time. 12 are enough to
- * hide their latency, and fit into the registers together with the factor and the term. These two are arguments,
- * because V8 of Node 24 builds a vector constant anew at each use, which takes longer than the arithmetic.
+ * Repeats 12 independent f32x4 multiply-adds (96 operations) n times. 12 are enough to hide their latency, and fit into
+ * the registers together with `factor` and `term`. These two are arguments because V8 in Node 24 rebuilds a vector
+ * constant at each use, which takes longer than the arithmetic.
  */
 export function limit_multiply_add(n: i32, factor: f32, term: f32): f32 {
   const x = f32x4.splat(factor), y = f32x4.splat(term);
@@ -57,7 +57,7 @@ export function limit_multiply_add(n: i32, factor: f32, term: f32): f32 {
   return f32x4.extract_lane(f32x4.add(first, second), 0);
 }
 
-/** n additions, a multiple of 8. Each one waits for the previous one. */
+/** A chain of n dependent additions, to measure latency. n is a multiple of 8. */
 export function limit_add_in_turn(n: i32, term: f32): f32 {
   const x = f32x4.splat(term);
   let sum = x;

@@ -1,4 +1,4 @@
-// Documents of trained topics. Their counts are sparse by document, in the layout of
+// Statistics on the documents of a trained topic model. Their topic counts are sparse rows, in the layout of
 // src/models/topics/shared/trained-topics.ts: starts (documents + 1), topic and count (one for each entry).
 //
 //   θ_dk = (n_dk + α_k) / (N_d + A),  N_d = Σ_k n_dk,  A = Σα
@@ -26,8 +26,8 @@ export function topics_longest(documents: i32, rowStart: usize, count: usize): f
 }
 
 /**
- * Adds up θ by period, for documents with a period. `sums` (periods × topics f64) gets n_dk / (N_d + A), which is θ
- * without α; `norms` (periods f64) gets 1 / (N_d + A), the factor of α. period: documents × i32, −1: none.
+ * Adds up θ by period. `sums` (periods × topics f64) gets n_dk / (N_d + A), which is θ without α. `norms` (periods f64)
+ * gets 1 / (N_d + A), the factor of α. period: an i32 per document; documents with −1 are skipped.
  */
 export function topics_periods(
   plan: usize, documents: i32, starts: usize, topic: usize, count: usize, period: usize, sums: usize, norms: usize,
@@ -48,8 +48,8 @@ export function topics_periods(
 }
 
 /**
- * Finds the `top` documents of each topic by θ_dk, among documents with at least `least` tokens. Of equal θ_dk, the
- * first document wins. lists: a list for each topic, as `insert` describes it.
+ * Finds the `top` documents of each topic by θ_dk, among documents with at least `least` tokens. Ties go to the earlier
+ * document. lists: one list per topic, in the layout of `insert`.
  */
 export function topics_typical(
   plan: usize, documents: i32, top: i32, least: f64, starts: usize, topic: usize, count: usize, lists: usize,
@@ -67,7 +67,7 @@ export function topics_typical(
   }
 }
 
-/** Place of list k, when each has room for `top` items. */
+/** Address of list k, where each list has room for `top` items. */
 // @ts-ignore: decorator
 @inline
 export function listAt(lists: usize, top: i32, k: usize): usize {
@@ -75,8 +75,8 @@ export function listAt(lists: usize, top: i32, k: usize): usize {
 }
 
 /**
- * Inserts `item` into a list of at most `top` items, which is sorted by score, the highest first. 16 bytes have the number
- * of items, i32, 0 at first; 16 more bytes for each item its score, f64, and its number, i32.
+ * Inserts `item` into a list of at most `top` items, sorted by descending score. Layout: a 16-byte header with the
+ * count (i32, initially 0), then 16 bytes per item: score f64, item i32.
  */
 // @ts-ignore: decorator
 @inline

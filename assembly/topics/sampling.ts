@@ -14,7 +14,7 @@
 //           f64 24 β  32 Σα  40 the tail's sum  48 max α
 //   facts   24 bytes a topic: f64 α_k, f64 1 / (n_k + Vβ), f64 Σ_{j ≤ k} of the tail
 //   words   i32 n, the document's tokens      z  i32 n, their topics
-//   counts  i32 K, all 0 between documents    masses  f64, the most entries that a word has
+//   counts  i32 K, all 0 between documents    masses  f64, one per entry of the longest word row
 //   random  u64 state of the generator
 import { log64 } from '../math';
 import { uniform } from '../random';
@@ -61,10 +61,7 @@ function background(facts: usize, beta: f64, k: i32): f64 {
   return beta * load<f64>(facts + <usize>k * FACT, 8);
 }
 
-/**
- * Returns the index of the first number above x, or of the last number if none is. There are `count` ascending f64,
- * `step` bytes apart.
- */
+/** Binary search in `count` ascending f64, `step` bytes apart: the index of the first above x, else of the last. */
 // @ts-ignore: decorator
 @inline
 function above(count: i32, at: usize, step: usize, x: f64): i32 {
@@ -77,7 +74,7 @@ function above(count: i32, at: usize, step: usize, x: f64): i32 {
   return low;
 }
 
-/** Writes the running sums of (n_dk + α_k) n_kw / (n_k + Vβ) over word w's entries to `masses`. Returns the last one. */
+/** Writes the prefix sums of (n_dk + α_k) n_kw / (n_k + Vβ) over word w's entries to `masses`. Returns the total. */
 // @ts-ignore: decorator
 @inline
 function entries(plan: usize, w: i32, counts: usize, masses: usize): f64 {
@@ -121,7 +118,7 @@ function topicAt(
       x -= background(facts, beta, k);
       if (x < 0) return k;
     }
-    x = 0; // Rounding: as if at the tail's begin.
+    x = 0; // Rounding error: fall back to the start of the tail.
   } else x -= rest;
   return above(load<i32>(plan), facts + 16, FACT, x);
 }
@@ -133,10 +130,7 @@ function change(counts: usize, k: i32, by: i32): void {
   store<i32>(at, load<i32>(at) + by);
 }
 
-/**
- * One sweep of Gibbs sampling: draws new topics for tokens 0 … m − 1, one after the other. Returns Σ n_dk β / (n_k +
- * Vβ).
- */
+/** One Gibbs sweep: redraws the topics of tokens 0 … m − 1 in order. Returns Σ n_dk β / (n_k + Vβ). */
 function sweep(
   plan: usize, m: i32, words: usize, z: usize, counts: usize, masses: usize, random: usize,
 ): f64 {
@@ -158,10 +152,10 @@ function sweep(
 }
 
 /**
- * Gibbs sampling of a document's n tokens. First each token is drawn in turn, given the tokens before it. Then follow
- * `burn` sweeps, and `samples` sweeps whose counts are added up in `sums` (K i32, all 0 before). Returns the number
- * of topics whose sum is not 0; `touched` lists them and needs room for min(K, n·samples). The posterior mean is θ_k
- * = (sums_k / samples + α_k) / (n + Σα).
+ * Gibbs sampling of a document's n tokens. Each token is first drawn given the tokens before it. Then come `burn`
+ * burn-in sweeps, and `samples` sweeps whose counts are added up in `sums` (K i32, all 0 on entry). `touched` gets the
+ * topics with a nonzero sum, and needs room for min(K, n·samples). Returns their count.
+ * The posterior mean is θ_k = (sums_k / samples + α_k) / (n + Σα).
  */
 export function topics_fold(
   plan: usize, n: i32, burn: i32, samples: i32, words: usize, z: usize, counts: usize, sums: usize,
@@ -286,7 +280,7 @@ function replace(
  *
  * Those papers take the product of the particles' means, or the mean of their products. Here particles have weights
  * W, and are resampled (systematically) when Σ W² > 2 / particles. The redrawn topics leave the posterior
- * distribution invariant. So the estimate is unbiased, like that of any sequential Monte Carlo method (Del Moral
+ * distribution invariant. So the estimate is unbiased, as in any sequential Monte Carlo method (Del Moral
  * 2004), but without the high variance that a product has over a long document. It costs particles · n² / 2 draws.
  *
  *   work   f64 masses K · weights R    i32 offspring R · counts R × K (0 before and after) · z R × n

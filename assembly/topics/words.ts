@@ -1,6 +1,6 @@
-// Words of trained topics, and words of documents. The counts are sparse by word, in the layout of
-// src/models/topics/shared/trained-topics.ts: starts (V + 1), topic and count (one for each entry). sampling.ts describes
-// the plan, which has their places.
+// Statistics on the words of a trained topic model. Its counts are sparse rows, one per word, in the layout of
+// src/models/topics/shared/trained-topics.ts: starts (V + 1), topic and count (one for each entry). The plan
+// (sampling.ts) holds their addresses.
 import { log64 } from '../math';
 import { insert, listAt } from './documents';
 import { FACT } from './sampling';
@@ -21,10 +21,10 @@ export function topics_word_totals(words: i32, starts: usize, count: usize, out:
  *   r = λ ln φ_kw + (1 − λ) ln (φ_kw / p_w)     p_w: share of w in the corpus
  *
  * among words that occur in the topic, and at least `least` times in the corpus. λ = 1 ranks by weight, λ = 0 by
- * lift. Of equal r, the first word wins. `words`: number of words that the plan's arrays have; totals: words f64.
+ * lift. Ties go to the earlier word. words: number of words in the plan's arrays. totals: an f64 per word.
  *
- *   slot    topics × i32, the number of a topic's list; −1: none
- *   lists   the lists, as `insert` describes them
+ *   slot    topics × i32: the index of a topic's list, or −1 to skip the topic
+ *   lists   in the layout of `insert`
  */
 export function topics_top(
   plan: usize, words: i32, top: i32, least: f64, lambda: f64, tokens: f64, slot: usize, totals: usize, lists: usize,
@@ -48,12 +48,12 @@ export function topics_top(
 }
 
 /**
- * Computes sums from which the overlap of topics follows. d_kw = √φ_kw − b_k is the excess of √φ over the value for
- * words that do not occur in topic k, b_k = √(β / (n_k + Vβ)). So d_kw is 0 unless w occurs in k.
+ * Accumulates the sums needed for the overlap of topics. d_kw = √φ_kw − b_k, where b_k = √(β / (n_k + Vβ)) is √φ for a
+ * word that does not occur in topic k. So d_kw is 0 unless w occurs in k.
  *
- *   slot      topics × i32, −1: not asked for
+ *   slot      topics × i32, −1 to skip a topic
  *   sums      slots × f64, Σ_w d_kw                 products  slots² × f64, Σ_w d_jw d_kw for j ≤ k
- *   work      16 bytes a slot                       all of sums and products 0 before
+ *   work      16 bytes per slot                     sums and products must be 0 on entry
  */
 export function topics_overlap(
   plan: usize, slots: i32, slot: usize, work: usize, sums: usize, products: usize,
@@ -133,8 +133,8 @@ export function topics_cooccur(
 }
 
 /**
- * Writes a document's tokens, each word as often as its count, without words from number `words` on. Returns the
- * number of tokens, or −1 if it exceeds `room`.
+ * Expands a document's word counts into tokens, skipping words from index `words` on. Returns the number of tokens, or
+ * −1 if it exceeds `room`.
  */
 export function topics_tokens(
   nonzeros: i32, words: i32, room: i32, index: usize, count: usize, out: usize,

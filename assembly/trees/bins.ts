@@ -1,10 +1,12 @@
-// Columns as bytes, for trees. The numbers of a column fall into at most 255 bins, which are separated by cuts.
+// Bins columns into bytes, for trees. The values of a column fall into at most 255 bins, which are separated by cuts.
 //
 //   bin(x) = the number of cuts below x            so x ≤ cut_b where bin(x) ≤ b            255: x is missing
 //
-// Cuts are halfway between neighbouring values. If a column has too many values, the cuts are at quantiles of a
-// sample, with smaller bins at both ends of many rows. The bin of a category is its number. kinds (i32 for each column): the number of bins, negative for a column
-// of categories. cuts: 256 f32 for each column, infinite after the last cut.
+// Cuts are halfway between neighbouring values. If a column has too many distinct values, the cuts are at quantiles of
+// a sample; with many rows, the bins in both tails are smaller. The bin of a category is its index.
+//
+//   kinds   an i32 per column: the number of bins, negative for a categorical column
+//   cuts    256 f32 per column, infinite after the last cut
 //
 // Bins are stored in groups of `width` columns. A group has the bins of all rows, one row after the other. With width
 // 1, bins are stored column by column.
@@ -12,7 +14,7 @@ import { STORAGE_F32, STORAGE_U8 } from '../data';
 
 export const MISSING: i32 = 255;
 
-/** Writes a nonzero value of a column to the place ends[column], which moves on. values 0: only counts. */
+/** Appends x to `values` at the cursor `end`, and advances the cursor. If `values` is 0, it only counts. */
 // @ts-ignore: decorator
 @inline
 function take(x: f32, end: usize, values: usize): void {
@@ -22,8 +24,8 @@ function take(x: f32, end: usize, values: usize): void {
 }
 
 /**
- * Collects the nonzero values of columns [first, last), column by column, with `take`. `sample` of the n rows are
- * used, evenly spread; this call reads those from `from` to `to`.
+ * Collects the nonzero values of columns [first, last), column by column, from `sample` evenly spaced rows out of n.
+ * This call handles the samples [from, to).
  */
 export function trees_values(
   storage: i32, n: i32, sample: i32, from: i32, to: i32, directory: usize, scale: f32, first: i32, last: i32,
@@ -46,7 +48,7 @@ export function trees_values(
   }
 }
 
-/** Sorts u32 keys, 11 bits at a time. other: room for the same number of keys; counts: 8 KiB. */
+/** Radix sort of u32 keys, 11 bits at a time. The result is in `other`, of the same size. counts: 8 KiB. */
 function sortKeys(count: i32, keys: usize, other: usize, counts: usize): void {
   const end = <usize>count << 2;
   for (let shift: u32 = 0; shift < 33; shift += 11) {
@@ -73,7 +75,7 @@ function sortKeys(count: i32, keys: usize, other: usize, counts: usize): void {
   }
 }
 
-/** Converts the bits of a float to a key. Keys have the order of the floats, with NaN as the last. */
+/** Converts a float's bits to a key that sorts like the float, with NaN last. */
 // @ts-ignore: decorator
 @inline
 function keyOf(bits: i32): u32 {
@@ -86,7 +88,7 @@ function valueOf(key: u32): f32 {
   return reinterpret<f32>(key >> 31 ? key ^ 0x80000000 : ~key);
 }
 
-/** A number between a and a larger b: at least a, and below b. */
+/** The midpoint of a < b, or a if the midpoint rounds to b. */
 // @ts-ignore: decorator
 @inline
 function between(a: f32, b: f32): f32 {
@@ -95,8 +97,8 @@ function between(a: f32, b: f32): f32 {
 }
 
 /**
- * Writes the distinct values with their counts, 8 bytes each. `zeros` further values are 0. Returns the number of
- * distinct values.
+ * Writes each distinct value of the sorted keys with its count, 8 bytes each. `zeros` is the count of the value 0,
+ * which the keys omit. Returns the number of distinct values.
  */
 function distinct(count: i32, keys: usize, zeros: i32, to: usize): i32 {
   let n = 0, at = to;
@@ -119,15 +121,15 @@ function distinct(count: i32, keys: usize, zeros: i32, to: usize): i32 {
   return n;
 }
 
-/** Only columns of more rows have smaller bins at their ends: bins of fewer rows are small everywhere. */
+/** Tails get smaller bins only above this many rows. With fewer rows, all bins are small anyway. */
 const MANY: i32 = 10_000;
-/** Growth of a bin for each row between it and the nearer end of the column. */
+/** In the tails, a bin holds 1 + GROWTH × (rows between it and the nearer end) rows. */
 const GROWTH: f64 = 0.3;
 
 /**
- * Replaces the counts of n distinct values by weights (f32), of which each bin gets an equal share. Returns their sum.
- * The weight of a value is its count, and more near the ends: in one bin, the few largest values could not be told
- * apart, and in columns with heavy tails they differ most.
+ * Replaces the counts of n distinct values by weights (f32), which the bins then share equally. Returns their sum. A
+ * value's weight is its count, scaled up near both ends. This gives extreme values their own bins: in heavy-tailed
+ * columns they differ most.
  */
 function weigh(n: i32, all: i32, most: i32, pairs: usize): f64 {
   const usual = <f64>all / most;
@@ -143,9 +145,9 @@ function weigh(n: i32, all: i32, most: i32, pairs: usize): f64 {
 }
 
 /**
- * Computes the cuts of a column with `count` values besides `zeros` zeros. Returns the number of bins, at most `most`
- * ≤ 255. It is 1 if there is nothing to split. If a column has one value and missing ones, it is 2, and the second
- * bin stays empty. `values` is overwritten. work: 12 (count + 1) + 8192 bytes.
+ * Computes the cuts of a column with `count` nonzero values and `zeros` zeros. Returns the number of bins, at most
+ * `most` ≤ 255, or 1 if there is nothing to split. A column with one distinct value and missing ones gets 2 bins; the
+ * second stays empty. `values` is overwritten. work: 12 (count + 1) + 8192 bytes.
  */
 export function trees_cuts(count: i32, values: usize, zeros: i32, most: i32, cuts: usize, work: usize): i32 {
   const other = work + 8192, pairs = other + (<usize>count << 2);
@@ -173,7 +175,7 @@ export function trees_cuts(count: i32, values: usize, zeros: i32, most: i32, cut
   return <i32>((cut - cuts) >>> 2) + 1;
 }
 
-/** The bin of a number, found by a search in 8 steps without branches. */
+/** The bin of a number, by a branchless binary search in 8 steps. */
 // @ts-ignore: decorator
 @inline
 function search(x: f32, cuts: usize): i32 {
@@ -243,8 +245,8 @@ export function trees_bins(
 }
 
 /**
- * Writes the weights of rows, f32. A weight is that of the row's class (`classes`; 0: 1), multiplied by the row's own
- * at `rows` (0: 1). Negative and missing weights count as 0.
+ * Writes each row's weight (f32): its class's weight in `classes` times its own in `rows`. Either pointer may be 0, for
+ * a factor of 1. Negative and missing weights count as 0.
  */
 export function trees_weights(count: i32, directory: usize, classes: usize, rows: usize, weights: usize): void {
   for (let i: usize = 0; i < <usize>count << 2; i += 4) {

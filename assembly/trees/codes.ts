@@ -1,5 +1,4 @@
-// Reads the bins of a node's rows in a column, by which splits compare the rows. For categories, these are the
-// categories' ranks.
+// Reads the codes of a node's rows in one column, which splits compare. A code is the bin, or for a category its rank.
 import {
   BINS, CODES, COLUMN_BINS, COLUMN_ROWS, COLUMN_STARTS, ENTRIES, KINDS, OWN_ROWS, PLACED, PLACES, RANKS, ROWS, STARTS, TARGET_COUNT,
   USUAL, field, place,
@@ -20,7 +19,7 @@ export function ranksOf(job: usize, column: i32): usize {
   return place(job, RANKS) + (<usize>column << 8);
 }
 
-/** Reads the bins if rows are mostly zeros: through the entries of the column, or of each row. */
+/** Reads the bins from sparse data: through the column's entries, or by a search in each row. */
 function readListed(job: usize, column: i32, lo: i32, m: i32): void {
   const codes = place(job, CODES), usual = load<u8>(place(job, USUAL) + column);
   if (!field(job, PLACED)) {
@@ -38,7 +37,7 @@ function readListed(job: usize, column: i32, lo: i32, m: i32): void {
   }
 }
 
-/** Writes the node's bins of a column to CODES. Returns least · 256 + most. */
+/** Writes the node's bins of a column to CODES. Returns minimum << 8 | maximum. */
 export function readBins(job: usize, column: i32, lo: i32, m: i32): i32 {
   const codes = place(job, CODES);
   let least: u8 = 255, most: u8 = 0;

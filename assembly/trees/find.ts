@@ -5,9 +5,10 @@ import { cellBytes } from './histograms';
 
 // Fields that `boost_find` reads and writes, f64 unless another type is named:
 //
-//     0 1/gScale    8 1/hScale   16 λ   24 least H of a child   32 least value of a leaf   40 the largest
-//    48 gain   56 G, H of the node   72 G, H of the left child   88 i32 column   92 bin   96 missing goes left, 2: unknown
-//   100 is a set   104 the set: 8 words     136 variance of a row's g as a multiple of its h
+//     0 1/gScale    8 1/hScale   16 λ   24 minimum H of a child   32, 40 minimum and maximum value of a leaf
+//    48 gain   56 G, H of the node   72 G, H of the left child   88 i32 column   92 bin
+//    96 missing goes left, 2: unknown   100 is a set   104 the set: 8 words
+//   136 variance of a row's g as a multiple of its h
 const GAIN: usize = 48;
 const NOISE: usize = 136;
 
@@ -17,7 +18,7 @@ function clamp(value: f64, job: usize): f64 {
   return min(max(value, load<f64>(job, 32)), load<f64>(job, 40));
 }
 
-/** Twice the decrease of the loss by a leaf with these sums. */
+/** Twice the loss reduction of a leaf with these sums. */
 // @ts-ignore: decorator
 @inline
 function worth(G: f64, H: f64, bounds: i32, job: usize): f64 {
@@ -27,8 +28,8 @@ function worth(G: f64, H: f64, bounds: i32, job: usize): f64 {
 }
 
 /**
- * Keeps the split with `left` on one side if it is the best so far. more: added to λ; chance: the gain that such a
- * split has by chance.
+ * Records the split whose left side has the sums `left`, if it is the best so far. more: added to λ. chance: the gain
+ * expected by chance, which is subtracted.
  */
 // @ts-ignore: decorator
 @inline
@@ -55,14 +56,14 @@ function note(job: usize, column: i32, bin: i32, missingLeft: i32, isSet: i32): 
   store<i32>(job, isSet, 100);
 }
 
-/** No row tells to which side missing values go. */
+/** The node has no missing values, so their direction is undecided. */
 const UNKNOWN: i32 = 2;
 
-/** Allows for rounding errors of f32: there are about ten of 6e-8 each, and nothing cancels. */
+/** Safety factor for f32 rounding: there are about ten errors of 6e-8 each, and no cancellation. */
 const ROOM: f64 = 1 - 1e-5;
 
 /**
- * The H of four sides as f32, two cells from a and two from b. Their lowest bits are dropped, since signed numbers
+ * H of four splits' sides as f32, from two cells in a and two in b. The lowest bit is dropped, since signed integers
  * convert faster.
  */
 // @ts-ignore: decorator
@@ -80,9 +81,9 @@ function slopes(a: v128, b: v128): v128 {
 }
 
 /**
- * True if one of four splits may gain more than the best split so far. a and b have the sums of their left sides, in
- * units of the cells. This test, in f32 and without divisions, is quicker than `offer`, which few bins then need.
- * Rounding can only make H smaller, and so the gain larger, so no better split is missed.
+ * Prefilter for `offer`: true if one of four splits may beat the best so far. a and b hold the sums of their left
+ * sides, in the units of the cells. It uses f32 and no divisions, and rules out most bins. Rounding can only make H
+ * smaller, and so the gain larger, so no better split is missed.
  */
 // @ts-ignore: decorator
 @inline
@@ -94,7 +95,7 @@ function mayGain(a: v128, b: v128, all: v128, most: v128, lambda: v128, least: v
   return v128.any_true(v128.andnot(f32x4.ge(f32x4.min(HL, HR), least), isLess));
 }
 
-/** Tries the split between a bin that has rows and the nearest bin before it that has rows. */
+/** Tries the split between a non-empty bin and the previous non-empty bin. */
 function tryBin(
   job: usize, column: i32, bin: i32, cells: usize, left: i64, all: i64, way: i32, sign: i32, bounds: i32,
 ): void {
@@ -136,16 +137,16 @@ function findNumber(
  */
 const CAUTION: f64 = 10;
 /**
- * n categories that say nothing about the target still gain 2n/π times the noise by chance: the best set takes all
- * categories with means above 0, and |z| has the mean √(2/π). Splits of numbers gain by chance, too, about as much as
- * FREE categories do.
+ * Set splits overfit: n uninformative categories gain 2n/π times the noise by chance, because the best set takes all
+ * categories with means above 0, and |z| has the mean √(2/π). Numeric splits also gain by chance, about as much as FREE
+ * categories do, so only the excess is subtracted.
  */
 const CHANCE: f64 = 0.6366197723675814;
 const FREE: f64 = 5;
 
 /**
- * Tries the splits of a column of categories, in the order of their means. Missing values count as a category. work:
- * 2304 bytes.
+ * Tries the splits of a categorical column, with categories sorted by mean. Missing values count as a category.
+ * work: 2304 bytes.
  */
 function findSet(
   job: usize, column: i32, bins: i32, cells: usize, missing: i64, all: i64, bounds: i32, work: usize,
@@ -180,9 +181,8 @@ function findSet(
 }
 
 /**
- * Writes the best split of a node by the listed columns to `job`. If no split gains at least `least`, the column is
- * −1. signs: an i32 for each column, 1 if the prediction must not fall when the column rises, −1 if it must not rise;
- * 0: there are no such rules.
+ * Writes the best split of a node by the listed columns to `job`. If no split gains at least `least`, the column is −1.
+ * signs: optional monotone constraints, an i32 per column: 1 for increasing, −1 for decreasing, 0 for none.
  */
 export function boost_find(
   count: i32, columns: usize, kinds: usize, signs: usize, size: i32, cells: usize, least: f64, job: usize, work: usize,

@@ -1,5 +1,5 @@
-// Grows the trees of a forest, each on rows that are drawn with replacement (Breiman 2001). At every node some
-// columns are drawn, and the best split by one of them is taken (split.ts). Rows are sorted by leaf:
+// Grows the trees of a random forest, each on a bootstrap sample of the rows (Breiman 2001). Every node takes the best
+// split among some random columns (split.ts). Rows are kept grouped by leaf:
 //
 //   │ rows of an open node │ … │        a split      │ left │ right │ … │
 import { uniform } from '../random';
@@ -15,10 +15,7 @@ import { closeSeveral, openSeveral } from './several';
 import { rankCategories } from './split';
 import { CATEGORY, CLASS, MISSING_LEFT, MIXTURE } from './walk';
 
-/**
- * Returns the first of n rows at which the sum of the weights exceeds `share`. ends: the sum of the weights up to
- * each row, f64.
- */
+/** Binary search: the first of n rows whose cumulative weight, in `ends` (f64), exceeds `share`. */
 function drawn(n: i32, ends: usize, share: f64): i32 {
   let first = 0, last = n - 1;
   while (first < last) {
@@ -30,9 +27,8 @@ function drawn(n: i32, ends: usize, share: f64): i32 {
 }
 
 /**
- * Draws rows with replacement, and writes how often each was drawn to `counts` (i32). ends 0: n rows are drawn, all
- * with the same probability. Otherwise `ends` has the sum of the weights up to each row (f64), and `draws` rows are
- * drawn in proportion to the weights.
+ * Draws rows with replacement, and writes how often each was drawn to `counts` (i32). If `ends` is 0, it draws n rows
+ * uniformly. Otherwise it draws `draws` rows by weight; `ends` holds the cumulative weights (f64).
  */
 function drawRows(job: usize, counts: usize, ends: usize, draws: i32): void {
   const n = field(job, ROWS), all = ends ? load<f64>(ends + (<usize>(n - 1) << 3)) : <f64>n;
@@ -88,7 +84,7 @@ export function forest_begin(job: usize, counts: usize, bag: usize, ends: usize,
   }
 }
 
-/** Adds up a node's rows. Returns true if they have more than one class or number. */
+/** Computes a node's totals. Returns true if its rows do not all have the same target. */
 function open(job: usize, lo: i32, m: i32): bool {
   const K = field(job, CLASSES), all = place(job, ALL);
   const targets = place(job, OWN_TARGETS) + (<usize>lo << 2), weights = place(job, OWN_WEIGHTS) + (<usize>lo << 2);
@@ -120,9 +116,9 @@ function open(job: usize, lo: i32, m: i32): bool {
 }
 
 /**
- * Draws columns until TRIES of them could split the node, and keeps the best split. If none of the first TRIES
- * columns can, the node becomes a leaf: a split of few rows that differ only in rare columns would be random. Returns
- * the number of examined columns.
+ * Draws columns until TRIES of them could split the node, and keeps the best split. If none of the first TRIES columns
+ * can, the node becomes a leaf: splitting a few rows that differ only in rare columns would fit noise. Returns the
+ * number of examined columns.
  */
 function search(job: usize, lo: i32, m: i32): i32 {
   const d = field(job, COLUMNS), tries = field(job, TRIES), order = place(job, ORDER);
@@ -166,10 +162,10 @@ function closeNode(job: usize, node: usize, lo: i32, m: i32, differs: bool): voi
   store<i32>(job + WORD_COUNT, list + 1 + 2 * n);
 }
 
-/** No row decides the direction of missing values. They then go to the side with more rows. */
+/** The node has no missing values to decide their direction. They then go to the side with more rows. */
 const UNKNOWN: i32 = 2;
 
-/** True if PLACES has the places of the node's rows, and the rows are split through the entries of the column. */
+/** True if the split can use the column's sparse entries: PLACES is up to date, and the column is numeric. */
 // @ts-ignore: decorator
 @inline
 function isListed(job: usize, column: i32): bool {
@@ -177,8 +173,8 @@ function isListed(job: usize, column: i32): bool {
 }
 
 /**
- * Writes the best split into a node. Unless isListed, CODES then has the codes of its rows. Returns the last code on
- * the left.
+ * Writes the best split into a node. Unless isListed, it also leaves the rows' codes in CODES. Returns the largest code
+ * that goes left.
  */
 function writeSplit(job: usize, node: usize, lo: i32, m: i32): i32 {
   const column = field(job, COLUMN), bin = field(job, BIN), flags = field(job, MISSING_WAY) ? MISSING_LEFT : 0;
@@ -202,7 +198,7 @@ function writeSplit(job: usize, node: usize, lo: i32, m: i32): i32 {
   return bin;
 }
 
-/** Sorts the node's rows into its children. Returns the number of rows on the left. */
+/** Partitions the node's rows between its children. Returns the number of rows on the left. */
 function part(job: usize, lo: i32, m: i32, bin: i32): i32 {
   const column = field(job, COLUMN), missingLeft = field(job, MISSING_WAY) != 0;
   if (isListed(job, column)) return partListed(job, column, bin, missingLeft, lo, m);
@@ -214,7 +210,7 @@ function part(job: usize, lo: i32, m: i32, bin: i32): i32 {
     const code = <i32>load<u8>(codes + i), at = <usize>i << 2;
     const row = load<i32>(rows + at), target = load<i32>(targets + at), weight = load<i32>(weights + at);
     const goesLeft = code == MISSING ? missingLeft : code <= bin;
-    // Each row is written to both sides, but only one side's place moves on: this needs no branch.
+    // Branchless: each row is written to both sides, but only one side's cursor advances.
     store<i32>(rows + left, row);
     store<i32>(targets + left, target);
     store<i32>(weights + left, weight);

@@ -1,5 +1,5 @@
-// Gradients of boosted trees (Friedman 2001; Chen and Guestrin 2016). They are rounded to integers at random, so that
-// there is no bias. The gradient g and the curvature h of a row are stored as one number:
+// Gradients of boosted trees (Friedman 2001; Chen and Guestrin 2016). They are quantized to integers by stochastic
+// rounding, which is unbiased. The gradient g and the curvature h of a row are packed into one i64:
 //
 //   cell = g · 2^32 + h        |Σ g| < 2^31, Σ h < 2^32: cells add up exactly, in any order, on any number of threads
 //
@@ -22,23 +22,23 @@ const QUANTILE: i32 = 4;
 const HUBER: i32 = 5;
 const TWEEDIE: i32 = 6;
 
-// Rows are processed 64 at a time. `work` has five lists of f64 for these rows: their weights in this turn, the noise
-// that rounds them, their losses as the sum of ERROR and ln SUM, where SUM is above 0, and the mask LEARNT, which is 0
-// for held-out rows.
+// Rows are processed 64 at a time. `work` holds five f64 arrays for them:
+//   0            the weights in this boosting round        NOISE    the noise for stochastic rounding
+//   ERROR, SUM   the loss: ERROR, plus ln SUM if SUM > 0   LEARNT   a mask, 0 for held-out rows
 const BLOCK: i32 = 64;
 const NOISE: usize = 512;
 const ERROR: usize = 1024;
 const SUM: usize = 1536;
 const LEARNT: usize = 2048;
 /**
- * Behind the lists: sums of losses and of weights, the product of SUMs, and the mask of the second lane. Each has a lane
- * for rows that are learnt from, and one for held-out rows: a branch on that would be mispredicted.
+ * After the arrays: Σ loss, Σ weight, the product of SUMs, and the mask of the second lane. Each has one lane for
+ * training rows and one for held-out rows, which avoids an unpredictable branch.
  */
 const TOTALS: usize = 2560;
 
-/** Constants for loops, which keep a loaded vector in a register, but build a literal one anew at each use. Never written. */
+/** Constants in memory: a loaded vector stays in a register, but V8 rebuilds a literal at each use. Never written. */
 const NUMBERS: usize = memory.data<f64>([1, 0.5, 1e-6, 1e250, 1048576, 6755399441055744]);
-/** UNIT: 2^20, whose last bit counts 2^−32. An integer plus MAGIC, 1.5 · 2^52, has this integer in its lowest bits. */
+/** UNIT is 2^20, whose last bit is worth 2^−32. Adding MAGIC, 1.5 · 2^52, puts an integer into the lowest bits. */
 const ONE: usize = 0, HALF: usize = 8, LEAST: usize = 16, HUGE: usize = 24, UNIT: usize = 32, MAGIC: usize = 40;
 const FACTORS: usize = memory.data<u32>([0x21f0aaad, 0x735a2d97, 0x9e3779b9, 0x9e3779b1, 4]);
 
@@ -91,7 +91,7 @@ function upperHalf(x: v128): v128 {
   return v128.shuffle<i64>(x, x, 1, 1);
 }
 
-/** Writes weights and noise for rows [first, last), and up to three more, as described at `boost_gradients`. */
+/** Writes the weights and noise of rows [first, last), and of up to three more. Sampling: see `boost_gradients`. */
 function drawRows(first: i32, last: i32, weights: usize, seed: u32, turn: u32, held: f64, sample: f64, work: usize): void {
   const isMixed = held < ALL_MIXED, a = v128.load32_splat(FACTORS), b = v128.load32_splat(FACTORS, 4), unit = both(UNIT);
   const limit = i32x4.splat(<i32><i64>min(ceil(isMixed ? held : held - ALL_MIXED), ALL_MIXED - 1));
@@ -118,7 +118,7 @@ function softmaxRows(
     let most = v128.load32_splat(own), sum: f64 = 0, k: usize = 0, cell = to + (i << 3);
     for (let at: usize = 4; at < all; at += 4) most = f32x4.pmax(most, v128.load32_splat(own + at));
     const top = f64x2.promote_low_f32x4(most);
-    // The exponentials are kept where the cells will be written.
+    // The exponentials are stored temporarily in the output cells.
     for (; k + 4 < all; k += 8, cell += treeBytes << 1) {
       const e = exp64x2(f64x2.sub(f64x2.promote_low_f32x4(v128.load64_zero(own + k)), top));
       store<f64>(cell, f64x2.extract_lane(e, 0));
@@ -158,7 +158,7 @@ function storeCells(to: usize, cells: v128, isPair: bool): void {
 function logisticRows(
   count: i32, scores: usize, directory: usize, gScale: f64, hScale: f64, to: usize, work: usize,
 ): void {
-  // In a loop of their own the exponentials take half the time, as the processor computes several at once.
+  // In a separate loop the exponentials take half the time, because the processor overlaps them.
   for (let i: usize = 0; i < <usize>count; i += 2) {
     const s = f64x2.promote_low_f32x4(v128.load64_zero(scores + (i << 2)));
     v128.store(work + (i << 3), exp64x2(f64x2.neg(f64x2.abs(s))), SUM);
@@ -199,8 +199,7 @@ function power(x: f64): f64 {
 
 /**
  * Computes the cells of `count` rows for the Tweedie loss. Targets are at least 0, and the score is the logarithm of
- * the prediction. Adds to `sizes` (f64) upper limits of Σ |gradient| and Σ curvature, which hold for any sample of
- * the rows.
+ * the prediction. Adds upper bounds of Σ |gradient| and Σ curvature to `sizes` (f64); they hold for any subsample.
  */
 function tweedieRows(
   count: i32, scores: usize, directory: usize, weights: usize, gScale: f64, hScale: f64, base: f64, rho: f64, sizes: usize,
@@ -227,8 +226,8 @@ function tweedieRows(
 }
 
 /**
- * Computes the cells of `count` rows for the squared loss (alpha 0), or for the quantile alpha. range (f64): is
- * extended by the least and the largest y − s.
+ * Computes the cells of `count` rows for the squared loss (alpha 0), or for the quantile alpha. `range` (2 f64) tracks
+ * the minimum and maximum of y − s.
  */
 function numberRows(
   count: i32, scores: usize, directory: usize, gScale: f64, hScale: f64, base: f64, alpha: f64, range: usize, to: usize,
@@ -252,7 +251,7 @@ function numberRows(
   store<f64>(range, max(f64x2.extract_lane(most, 0), f64x2.extract_lane(most, 1)), 8);
 }
 
-/** ln x, as a call: its code would take the registers of a loop that seldom needs it. */
+/** ln x, not inlined: its code would take registers from a loop that seldom needs it. */
 function logOf(x: f64): f64 {
   return log64(x);
 }
@@ -270,7 +269,7 @@ function addLosses(count: i32, weights: usize, work: usize): void {
     const lane = v128.xor(v128.load64_splat(work, LEARNT), second);
     let error = v128.load64_splat(work, ERROR);
     if (load<i64>(work, SUM) > 0) {
-      // For rows of weight 1, the product of the sums needs a logarithm only now and then.
+      // For rows of weight 1, the sums are multiplied, and the logarithm is taken only when the product gets huge.
       if (load<i32>(weights) == reinterpret<i32>(<f32>1)) products = f64x2.mul(products, v128.bitselect(sum, ones, lane));
       else error = f64x2.add(error, f64x2.splat(logOf(load<f64>(work, SUM))));
       if (i64x2.bitmask(f64x2.gt(products, limit)) != 0) {
@@ -287,13 +286,13 @@ function addLosses(count: i32, weights: usize, work: usize): void {
 }
 
 /**
- * Computes the gradients of rows [first, last) of n from their scores (f32, K for each row). Each of K trees gets n
- * cells, one tree after the other. Numbers are predicted as base + s. isHeldOut tells which rows are held out; of the
- * others, `sample` of 2^32 are used in this turn.
+ * Computes the gradients of rows [first, last) of n from their scores (f32, K per row). `gradients` has n cells for
+ * each of K trees, tree by tree. Regression predicts base + s. isHeldOut decides which rows are held out. Each other
+ * row is used in this round (`turn`) with probability sample / 2^32.
  *
  *   shape   the quantile, δ or ρ of the loss
- *   sums    f64, to which are added: loss and weight of the rows that are learnt from, and of held-out rows.
- *           After them follow the least and the largest y − s, or the `sizes` of tweedieRows
+ *   sums    f64, accumulated: loss and weight of the training rows, then of the held-out rows. The next two are
+ *           overwritten: the minimum and maximum of y − s, or the `sizes` of tweedieRows
  *   work    3 KiB
  */
 export function boost_gradients(
@@ -338,9 +337,8 @@ export function boost_cells(
 }
 
 /**
- * Computes the distribution of y − s over a leaf's rows. `cells` (u64) gets the weight of the rows below `from`, in
- * each of 256 steps from there on, and above them. The weights are the integers in the rows' cells, which add up
- * exactly.
+ * Weighted histogram of y − s over a leaf's rows. `cells` (258 u64) gets the weight below `from`, in 256 bins of width
+ * `step`, and above them. The weights are the integer curvatures in the rows' cells, which add up exactly.
  */
 export function boost_spread(
   count: i32, rows: usize, gradients: usize, directory: usize, scores: usize, base: f64, from: f64, step: f64, cells: usize,
@@ -363,8 +361,8 @@ export function boost_add(count: i32, rows: usize, value: f32, K: i32, k: i32, s
 }
 
 /**
- * Adds the weight of each of K classes to `sums` (f64); or, for numbers, Σ w, Σ w y and Σ w y². Held-out rows do not
- * count.
+ * Adds the total weight of each of K classes to `sums` (f64); for regression (K = 0), Σ w, Σ w y and Σ w y². Held-out
+ * rows are skipped.
  */
 export function boost_prior(
   first: i32, last: i32, K: i32, directory: usize, weights: usize, seed: u32, held: f64, sums: usize,
@@ -385,8 +383,8 @@ export function boost_prior(
 }
 
 /**
- * Writes the first scores of rows [first, last): `prior` (K f32), or the scores of a model (K + 1 for each row) if
- * `from` is not 0.
+ * Initializes the scores of rows [first, last) to `prior` (K f32), or to a model's scores at `from` (K + 1 per row) if
+ * that is given.
  */
 export function boost_start(first: i32, last: i32, K: i32, prior: usize, from: usize, scores: usize): void {
   const bytes = <usize>K << 2;

@@ -1,13 +1,12 @@
 // Histograms of boosted trees: the cells (gradients.ts) of a node's rows, added up by bin.
 //
-// For each column, a histogram has `size` cells, a power of two. The last one is for missing values: the lowest bits
-// of their bin, 255, are its number.
+// For each column, a histogram has `size` cells, a power of two. The last one is for missing values: their bin, 255,
+// masked by size − 1, is its index.
 import { MISSING } from './bins';
 
 /**
- * Adds a row to its columns' cells, 256 for each column. Constant offsets in the instructions make this a fifth
- * faster. If eight columns are all in bin 0, like those at the edge of an image, the row is only added to one sum, at
- * `zeros`.
+ * Adds a row to a histogram with 256 cells per column. Constant offsets in the instructions make this a fifth faster.
+ * If eight columns are all in bin 0, as at the edge of an image, the row is added to just one sum, at `zeros`.
  */
 // @ts-ignore: decorator
 @inline
@@ -42,7 +41,7 @@ function addWide(row: usize, width: usize, g: i64, to: usize, zeros: usize): voi
   }
 }
 
-/** Like addWide, for columns of `column` bytes. */
+/** Like addWide, for a histogram with `column` bytes per column. */
 // @ts-ignore: decorator
 @inline
 function addNarrow(row: usize, width: usize, g: i64, to: usize, column: usize): void {
@@ -89,10 +88,10 @@ function addZeros(width: usize, to: usize, zeros: usize): void {
   }
 }
 
-// Rows that are far apart in memory are gathered before they are added up, so that the processor waits for many of
-// them at once. Their gradients go to `work` + 64, and their bins after them, 64 bytes for each row.
+// Rows that are scattered in memory are gathered first, so that their cache misses overlap. Their gradients go to
+// `work` + 64, followed by their bins, 64 bytes per row.
 const GATHERED: i32 = 128;
-/** Rows are gathered if at most one in this many belongs to the node, as that is faster then. */
+/** Gathering is faster if at most 1 in APART rows belongs to the node. */
 const APART: i32 = 6;
 const OWN_BINS: usize = 64 + 1024;
 
@@ -165,8 +164,8 @@ function mergeCells(parts: i32, from: usize, partBytes: usize, to: usize, parent
 }
 
 /**
- * Adds up `parts` histograms, which begin every `partBytes` bytes, into `to`. If `parent` is not 0, the sum is
- * subtracted from the histogram there, which then is the sibling's.
+ * Sums `parts` histograms, `partBytes` bytes apart, into `to`. If `parent` is given, the sum is subtracted from it,
+ * which turns it into the sibling's histogram.
  */
 export function boost_merge(
   d: i32, kinds: usize, size: i32, parts: i32, from: usize, partBytes: i32, to: usize, parent: usize,
@@ -186,7 +185,7 @@ export function boost_rows(first: i32, last: i32, rows: usize): void {
   for (; first < last; first++, rows += 4) store<i32>(rows, first);
 }
 
-/** For each set of the four lanes of a vector, a bit each: the swizzle that moves these lanes to the front. Never written. */
+/** For each 4-bit lane mask, the swizzle that moves these lanes to the front. Never written. */
 const TO_FRONT: usize = memory.data<u32>([
   0x03020100, 0x03020100, 0x03020100, 0x03020100, 0x03020100, 0x03020100, 0x03020100, 0x03020100,
   0x07060504, 0x03020100, 0x03020100, 0x03020100, 0x03020100, 0x07060504, 0x03020100, 0x03020100,
@@ -198,7 +197,7 @@ const TO_FRONT: usize = memory.data<u32>([
   0x07060504, 0x0b0a0908, 0x0f0e0d0c, 0x03020100, 0x03020100, 0x07060504, 0x0b0a0908, 0x0f0e0d0c,
 ], 16);
 
-/** Writes some of four rows to `to`, and returns the place behind them. Up to 16 bytes are written. */
+/** Appends the rows that `lanes` selects out of four to `to`, and returns the new end. Always writes 16 bytes. */
 @inline
 function appendRows(to: usize, four: v128, lanes: u32): usize {
   v128.store(to, i8x16.swizzle(four, v128.load(TO_FRONT + (<usize>lanes << 4))));
@@ -206,16 +205,16 @@ function appendRows(to: usize, four: v128, lanes: u32): usize {
 }
 
 /**
- * Sorts rows by a split: the rows that go left come first, and each side keeps its order. Returns the number of rows
- * on the left. bins: those of the column, one every `width` bytes. set: 8 words with a bit for each category that
- * goes left; 0: the split is by `bin`. spare: 4 bytes for each row.
+ * Stable partition of rows by a split, left side first. Returns the number of rows on the left. bins: the column's
+ * bins, with a stride of `width` bytes. set: a 256-bit mask of the categories that go left, or 0 to split by `bin`.
+ * spare: scratch, 4 bytes per row.
  */
 export function boost_part(
   count: i32, rows: usize, bins: usize, width: i32, bin: i32, missingLeft: i32, set: usize, spare: usize,
 ): i32 {
   const end = rows + (<usize>count << 2), stride = <usize>width;
   let left = rows, right = spare, at = rows;
-  // Eight rows at a time. Adding 1 makes MISSING the least bin.
+  // Eight rows at a time. If missing values go left, adding 1 wraps MISSING round to the lowest bin.
   const shift = i8x16.splat(<i8>missingLeft), last = i8x16.splat(<i8>(bin + missingLeft));
   for (; set == 0 && end - at >= 32; at += 32) {
     let codes = v128.load8_splat(bins + <usize>load<u32>(at) * stride);
