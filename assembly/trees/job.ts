@@ -1,19 +1,19 @@
-// The job of the kernels that grow the trees of a forest. It is a record of 4-byte fields, which
-// src/models/trees/forest/program.ts fills in this order.
+// Byte offsets in the job record of the kernels that grow the trees of a forest. The fields have 4 bytes, and
+// src/models/trees/forest/program.ts fills them in this order.
 
-// Sizes: rows and columns of the data, classes (0: numbers), columns to try at a node, largest number of levels.
+// Sizes: rows and columns of the data, classes (0: regression), columns to try at a node, maximum depth.
 export const ROWS: usize = 0;
 export const COLUMNS: usize = 4;
 export const CLASSES: usize = 8;
 export const TRIES: usize = 12;
 export const DEPTH: usize = 16;
-// Places of the data: bins column by column, kinds and cuts (bins.ts), the directory, and the weight of each row.
+// Addresses of the data: bins column by column, kinds and cuts (bins.ts), the directory, and the weight of each row.
 export const BINS: usize = 20;
 export const KINDS: usize = 24;
 export const CUTS: usize = 28;
 export const DIRECTORY: usize = 32;
 export const WEIGHTS: usize = 36;
-// The tree's rows, sorted by leaf, 4 bytes each: their numbers, copies of their targets and weights, and spare room.
+// The tree's rows, sorted by leaf, 4 bytes each: their indices, copies of their targets and weights, and scratch space.
 export const OWN_ROWS: usize = 40;
 export const OWN_TARGETS: usize = 44;
 export const OWN_WEIGHTS: usize = 48;
@@ -21,8 +21,8 @@ export const SPARE: usize = 52;
 // Open nodes, 16 bytes each: node, first row, last row, level.
 export const STACK: usize = 56;
 export const OPEN: usize = 60;
-// Private memory: the columns in random order; the cells of histograms; a byte, then 4 bytes, for each row; two f64
-// for each class.
+// Scratch buffers. ORDER: the columns, shuffled. CELLS: a histogram. CODES: a byte per row. SORTED: 4 bytes per row.
+// LEFT and ALL: an f64 per class.
 export const ORDER: usize = 64;
 export const CELLS: usize = 68;
 export const CODES: usize = 72;
@@ -35,9 +35,9 @@ export const NOTES: usize = 92;
 export const WORDS: usize = 96;
 export const NODE_COUNT: usize = 100;
 export const WORD_COUNT: usize = 104;
-/** Least weight of a leaf (f32). */
+/** Minimum weight of a leaf (f32). */
 export const LEAST: usize = 108;
-/** State of random numbers (u64). */
+/** State of the random generator (u64). */
 export const RANDOM: usize = 112;
 // The best split so far: its score (f64), column, bin, and whether missing values go left. WEIGHT: Σ weights of the
 // node's rows (f64).
@@ -46,16 +46,15 @@ export const COLUMN: usize = 128;
 export const BIN: usize = 132;
 export const MISSING_WAY: usize = 136;
 export const WEIGHT: usize = 144;
-/** Σ over the classes of their squared weight, or Σ weight · number. TOP: the most frequent class. */
+/** Classification: Σ (weight of a class)². Regression: Σ weight · target. TOP: the most frequent class. */
 export const SQUARES: usize = 152;
 export const TOP: usize = 160;
 /** 256 bytes for each column: the rank of each category by its mean in the tree's rows. */
 export const RANKS: usize = 164;
-/** The targets of each row if there are several (several.ts), and their number; 0: there is one. */
+/** With several targets (several.ts): the targets of each row, and their count. The count is 0 for a single target. */
 export const TARGETS: usize = 168;
 export const TARGET_COUNT: usize = 172;
-// For rows that are mostly zeros (listed.ts), instead of BINS: their entries, and the bin of 0 for each column
-// (sparse.ts).
+// Sparse rows (listed.ts) use these instead of BINS: row starts, entries, and each column's bin for 0 (sparse.ts).
 export const STARTS: usize = 176;
 export const ENTRIES: usize = 180;
 export const USUAL: usize = 184;
@@ -64,14 +63,11 @@ export const USUAL: usize = 184;
 export const COLUMN_STARTS: usize = 188;
 export const COLUMN_ROWS: usize = 192;
 export const COLUMN_BINS: usize = 196;
-/**
- * The place of each row among the tree's rows (i32); −1 for a row that was not drawn. It is not updated in small
- * nodes.
- */
+/** Index of each row in OWN_ROWS (i32), or −1 if the row is not in the tree's sample. Not updated in small nodes. */
 export const PLACES: usize = 200;
 /** 1 if PLACES is up to date for the rows of the open node. */
 export const PLACED: usize = 204;
-// Private memory: 8 bytes, then 4 bytes, for each column; 4 bytes for each entry.
+// Scratch buffers. TALLIES: 8 bytes per column. FOUND: 4 bytes per column. LISTED: 4 bytes per entry.
 export const TALLIES: usize = 208;
 export const FOUND: usize = 212;
 export const LISTED: usize = 216;

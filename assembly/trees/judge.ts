@@ -1,16 +1,16 @@
-// Converts the scores of trees (walk.ts) to predictions, and measures how good these are. A row has `width` scores,
-// then the number of trees that judged it. If no tree did, the row does not count.
+// Converts the scores of trees (walk.ts) to predictions, and sums their losses. A row has `width` scores, then the
+// number of trees that scored it. A row that no tree voted on is left out of the sums.
 import { exp64, log1p64, log64 } from '../math';
 
 /**
- * Kinds of scores: VOTES become shares. LOGISTIC: for two classes, the log odds of the second one. All others are log
- * odds of each class.
+ * Link functions for classes. VOTES: scores are divided by the number of trees. LOGISTIC: two classes, and the score
+ * is the log odds of the second. The default is a softmax over one score per class.
  */
 const VOTES: i32 = 0;
 const LOGISTIC: i32 = 2;
 /**
- * Functions that turn scores of converted models into numbers: e^s, 1 / (1 + e^−s), ln(1 + e^s), s |s|. APART is for
- * classes: 1 / (1 + e^−s) for each class, divided by their sum.
+ * Inverse link functions of converted regression models: e^s, 1 / (1 + e^−s), ln(1 + e^s), s |s|.
+ * APART is for one-vs-rest classifiers: 1 / (1 + e^−s) for each class, normalised to sum to 1.
  */
 const EXP: i32 = 5;
 const CHANCE: i32 = 6;
@@ -26,7 +26,7 @@ function chanceOf(s: f64): f64 {
   return (s >= 0 ? 1 : e) / (1 + e);
 }
 
-/** The number that a score stands for. */
+/** Applies the inverse link function to a score. */
 function numberOf(link: i32, s: f64): f64 {
   if (link == EXP) return s > 0 ? 1 / exp64(-s) : exp64(s);
   if (link == CHANCE) return chanceOf(s);
@@ -91,9 +91,9 @@ export function trees_classes(
 }
 
 /**
- * Writes the prediction for each of `count` rows (f64): the number for base + score, or the mean of votes. If
- * `factors` is not 0, it is multiplied by the row's f32 there. Adds Σ (y − s)², Σ y, Σ y² and the number of rows to
- * `sums` (f64).
+ * Writes the prediction for each of `count` rows (f64): the inverse link of base + score, or base + the mean vote.
+ * `factors`, unless 0, has an f32 per row that multiplies the prediction. Adds Σ (y − s)², Σ y, Σ y² and the number
+ * of rows to `sums` (f64).
  */
 export function trees_numbers(
   count: i32, directory: usize, link: i32, base: f64, scores: usize, factors: usize, numbers: usize, sums: usize,

@@ -1,12 +1,11 @@
-// Splits of rows that are mostly zeros. To try a column, only the rows with a value in it are read. All other rows
-// are in the column's usual bin, that of 0. So one side of every split has only listed rows, and the sums of the
-// other side are the node's sums less those of the first.
+// Split search on sparse rows. To try a column, only the rows with an entry in it are listed and read. All other rows
+// are in the column's usual bin, the bin that holds 0. So one side of every split has only listed rows, and the sums
+// of the other side follow by subtraction from the node's sums.
 //
 //   many rows   the entries of each drawn column are read; PLACES tells which of them belong to the node
-//   few rows    the entries of the node's rows are sorted by column; columns are drawn among those in which
-//               the rows differ
+//   few rows    the entries of the node's rows are sorted by column; only columns that vary in the node are drawn
 //
-// A listed row is {its place among the node's rows} · 256 + bin.
+// A listed row is encoded as {its index in the node} · 256 + bin.
 import { uniform } from '../random';
 import { MISSING } from './bins';
 import { isCategory, tryCodes } from './codes';
@@ -16,10 +15,7 @@ import {
 } from './job';
 import { offer, scoreOf, sortRows } from './split';
 
-/**
- * Tries the splits between bins below the usual one, from the lowest up; or between bins above it, from the highest
- * down.
- */
+/** Tries the splits on one side of the usual bin: from the lowest bin upwards if `up`, else from the highest down. */
 function scanEnd(job: usize, column: i32, lo: i32, list: usize, count: i32, usual: i32, up: bool): void {
   const K = field(job, CLASSES), left = place(job, LEFT), all = place(job, ALL), sorted = place(job, SORTED);
   const targets = place(job, OWN_TARGETS) + (<usize>lo << 2), weights = place(job, OWN_WEIGHTS) + (<usize>lo << 2);
@@ -48,10 +44,7 @@ function scanEnd(job: usize, column: i32, lo: i32, list: usize, count: i32, usua
   }
 }
 
-/**
- * Tries the splits of a node by a column, whose rows with a value are listed. Returns false if all rows are in one
- * bin.
- */
+/** Tries a node's splits on a column. `list` has the rows with an entry in it. False if all rows share one bin. */
 function tryList(job: usize, column: i32, lo: i32, m: i32, list: usize, count: i32): bool {
   if (field(job, TARGET_COUNT) > 0 || isCategory(job, column)) return tryCodes(job, column, lo, m);
   const codes = place(job, CODES), usual = <i32>load<u8>(place(job, USUAL) + <usize>column);
@@ -94,10 +87,7 @@ function rowByRow(job: usize, m: i32, columns: i32): i64 {
   return <i64>m * field(job, TARGET_COUNT) * columns;
 }
 
-/**
- * Draws columns until TRIES of them could split the node. If none of the first TRIES columns can, the node becomes a
- * leaf.
- */
+/** Draws columns until TRIES of them vary in the node. If none of the first TRIES varies, the node becomes a leaf. */
 function tryDrawn(job: usize, lo: i32, m: i32): i64 {
   const d = field(job, COLUMNS), tries = field(job, TRIES), order = place(job, ORDER);
   let looked: i64 = 0, tried = 0;
@@ -112,13 +102,13 @@ function tryDrawn(job: usize, lo: i32, m: i32): i64 {
   return looked + rowByRow(job, m, tried);
 }
 
-// TALLIES has a record for each column: number of entries of the node's rows, later the place of the next entry
-// (u32); their least and largest bin (u8 each); 1 if splits may use the column (u8).
+// TALLIES has a record for each column:
+//
+//   u32      the count of the node's entries; `listChosen` replaces it with the address to write the next entry to
+//   u8, u8   the minimum and maximum bin of these entries
+//   u8       1 if splits may use the column
 
-/**
- * Counts the entries of the node's rows by column, and lists the columns in which the rows differ. Returns the number
- * of these columns.
- */
+/** Counts the node's entries per column, and lists the columns that vary in the node. Returns how many vary. */
 function tally(job: usize, lo: i32, m: i32): i32 {
   const starts = place(job, STARTS), entries = place(job, ENTRIES), tallies = place(job, TALLIES), found = place(job, FOUND);
   let seen = found;
@@ -147,10 +137,7 @@ function tally(job: usize, lo: i32, m: i32): i32 {
   return <i32>((to - found) >>> 2);
 }
 
-/**
- * True with the probability that none of the first `tries` of d columns, in random order, is one of `count` given
- * columns.
- */
+/** Simulates drawing `tries` of d columns without replacement. True if the draw misses all `count` varying columns. */
 function missesAll(job: usize, d: i32, tries: i32, count: i32): bool {
   const few = min(tries, count), others = d - max(tries, count), drawn = uniform(job + RANDOM);
   if (few > others) return false;
@@ -159,7 +146,7 @@ function missesAll(job: usize, d: i32, tries: i32, count: i32): bool {
   return chance > drawn;
 }
 
-/** Draws the columns to try from the listed ones, and sorts the node's entries by these columns. Returns their number. */
+/** Draws the columns to try from FOUND, and groups the node's entries by them. Returns how many were drawn. */
 function listChosen(job: usize, lo: i32, m: i32, count: i32): i32 {
   const tallies = place(job, TALLIES), found = place(job, FOUND), chosen = min(field(job, TRIES), count);
   let to = place(job, LISTED);
@@ -187,10 +174,7 @@ function listChosen(job: usize, lo: i32, m: i32, count: i32): i32 {
   return chosen;
 }
 
-/**
- * Like tryDrawn, but through the entries of the node's rows. Columns in which the rows do not differ need not be
- * drawn one by one.
- */
+/** Like tryDrawn, but reads the node's entries row by row. This avoids drawing constant columns one by one. */
 function tryFound(job: usize, lo: i32, m: i32): i64 {
   const count = tally(job, lo, m), tallies = place(job, TALLIES), found = place(job, FOUND);
   if (count == 0 || missesAll(job, field(job, COLUMNS), field(job, TRIES), count)) {
@@ -214,10 +198,9 @@ function tryFound(job: usize, lo: i32, m: i32): i64 {
 export function searchListed(job: usize, lo: i32, m: i32): i64 {
   const n = <f64>field(job, ROWS), d = <f64>field(job, COLUMNS);
   const entries = <f64>load<u32>(place(job, STARTS) + (<usize>field(job, ROWS) << 2)), own = max(1, entries * <f64>m / n);
-  // Columns without a value in any row are drawn in vain, which the factor d / own allows for.
+  // The factor d / own accounts for wasted draws: columns that have no entry in the node.
   const drawn = <f64>field(job, TRIES) * max(1, d / own) * (4 + entries / d);
-  // Once drawing columns reads more entries, it does so for all nodes below as well. So PLACES is not updated from
-  // here on.
+  // If drawing columns costs more in this node, it does in all descendants too. So PLACES need not be updated below.
   const isPlaced = drawn < 3 * own;
   store<i32>(job + PLACED, i32(isPlaced));
   store<f64>(job + SCORE, -1);
@@ -225,8 +208,8 @@ export function searchListed(job: usize, lo: i32, m: i32): i64 {
 }
 
 /**
- * Sorts the rows of a node by a column of numbers. Rows that do not go to the same side as the usual bin are swapped
- * to the other side. Returns the number of rows on the left.
+ * Partitions a node's rows by a split on a numeric column. Only the rows on the side opposite the usual bin are moved.
+ * Returns the number of rows on the left.
  */
 export function partListed(job: usize, column: i32, bin: i32, missingLeft: bool, lo: i32, m: i32): i32 {
   const start = place(job, COLUMN_STARTS) + (<usize>column << 2), last = <usize>load<u32>(start, 4), places = place(job, PLACES);
@@ -257,7 +240,7 @@ function swap(job: usize, i: i32, j: i32): void {
   store<i32>(places + (<usize>load<u32>(rows + b) << 2), j);
 }
 
-/** True if the value of any of the node's rows is missing in the column. */
+/** True if any row of the node has a missing value in the column. */
 export function hasMissing(job: usize, column: i32, lo: i32, m: i32): bool {
   const count = listRows(job, column, lo, m), list = place(job, LISTED);
   for (let i: usize = 0; i < <usize>count; i++) if ((load<u32>(list + (i << 2)) & 255) == <u32>MISSING) return true;

@@ -1,5 +1,5 @@
-// Ranking by pairs (Burges 2010, "From RankNet to LambdaRank to LambdaMART"). Rows come in groups; those of group g
-// begin at starts[g]. The metric depends on the order of a group's rows by score, down to place `top`:
+// Pairwise ranking (Burges 2010, "From RankNet to LambdaRank to LambdaMART"). Rows come in groups, and group g begins
+// at row starts[g]. The metric depends on the order of a group's rows by score, down to position `top`:
 //
 //   NDCG = Σ gain(y_i) d(place of i) / the same of the best order        gain(y) = 2^y − 1, d(p) = 1 / log2(p + 2)
 //
@@ -30,10 +30,7 @@ function isAhead(x: f32, a: i32, y: f32, b: i32): bool {
   return x > y || (x == y && mix(1, a) < mix(1, b));
 }
 
-/**
- * Lists the best `top` of rows [first, last) by f32 numbers, one every `stride` bytes. Returns the length of the
- * list.
- */
+/** Lists the `top` rows of [first, last) with the largest `numbers` (f32, `stride` bytes apart). Returns the count. */
 function listBest(first: i32, last: i32, top: i32, numbers: usize, stride: usize, list: usize): i32 {
   let count = 0;
   for (let row = first; row < last; row++) {
@@ -59,8 +56,8 @@ function worthOf(count: i32, list: usize, directory: usize): f64 {
 }
 
 /**
- * Computes slopes and curvatures from the pairs of a group, whose best rows are listed. work has five lists: score,
- * gain, discount, slope and curvature of each row.
+ * Computes slopes and curvatures from the pairs of a group. `list` has the group's top rows. `work` has five arrays:
+ * score, gain, discount, slope and curvature of each row.
  */
 function addPairs(first: i32, m: i32, count: i32, list: usize, ideal: f64, directory: usize, scores: usize, work: usize): void {
   const bytes = (<usize>m + 1 & ~1) << 3, gains = work + bytes, discounts = gains + bytes, slopes = discounts + bytes, curves = slopes + bytes;
@@ -73,8 +70,7 @@ function addPairs(first: i32, m: i32, count: i32, list: usize, ideal: f64, direc
   for (let place = 0; place < count; place++) {
     store<f64>(discounts + (<usize>(load<i32>(list + (<usize>place << 2)) - first) << 3), discountOf(place));
   }
-  // If the number of rows is odd, one more is added, with a discount that is larger than all others. So its pairs do
-  // not count.
+  // An odd row count is padded with one row. Its discount is infinite, so its pairs add nothing.
   if (m & 1) store<f64>(discounts + (<usize>m << 3), f64.POSITIVE_INFINITY);
   const inverse = f64x2.splat(1 / ideal), one = f64x2.splat(1);
   for (let place = 0; place < count; place++) {
@@ -85,7 +81,7 @@ function addPairs(first: i32, m: i32, count: i32, list: usize, ideal: f64, direc
       const gap = f64x2.sub(gain, v128.load(gains + j)), drop = f64x2.sub(d, v128.load(discounts + j));
       // Pairs with rows before this one were counted already. Their `drop` is negative.
       const delta = f64x2.mul(f64x2.mul(f64x2.abs(gap), f64x2.max(drop, f64x2.splat(0))), inverse);
-      // The score of the better row of the pair, less that of the other row.
+      // `ahead`: the score of the more relevant row minus the score of the other.
       const sign = v128.and(gap, f64x2.splat(-0.0)), ahead = v128.xor(f64x2.sub(s, v128.load(work + j)), sign);
       const e = exp64x2(f64x2.neg(f64x2.abs(ahead))), behind = f64x2.lt(ahead, f64x2.splat(0));
       const rho = f64x2.div(v128.bitselect(one, e, behind), f64x2.add(one, e)), pull = f64x2.mul(delta, rho);
@@ -102,10 +98,10 @@ function addPairs(first: i32, m: i32, count: i32, list: usize, ideal: f64, direc
 
 /**
  * Writes slope and curvature (f32 each) of the rows of groups [first, last) to `pairs`, multiplied by the rows'
- * weights. Those of held-out groups are 0; isHeldOut decides by a group's first row. Groups without any gain are left
- * out of all sums.
+ * weights. Held-out groups get 0; `isHeldOut` decides by a group's first row. Groups without any gain are left out of
+ * all sums.
  *
- *   sums   f64, to which are added: Σ 1 − NDCG and number of the groups that are learnt from; the same for
+ *   sums   f64 accumulators: Σ (1 − NDCG) and count of the training groups; the same for the
  *          held-out groups; Σ |slope| and Σ curvature of the rows
  *   work   4 bytes for each place up to `top`, rounded up to 16, then 40 bytes for each row of the largest
  *          group and one more

@@ -3,7 +3,7 @@
 //
 //   TARGETS    rows × T    numbers (f32), or classes (i32); the classes of a target are numbered after those of
 //              the previous one
-//   ALL, LEFT  of each number or class: Σ weight · number, or Σ weight
+//   ALL, LEFT  Σ weight · value for each numeric target, or Σ weight for each class
 import {
   ALL, CLASSES, CODES, LEAST, LEFT, OWN_ROWS, OWN_WEIGHTS, SORTED, SQUARES, TARGETS, TARGET_COUNT, WEIGHT, WORDS, WORD_COUNT,
   field, place,
@@ -12,7 +12,7 @@ import { MISSING } from './bins';
 import { LAST, offer, sortRows } from './split';
 import { MIXTURE } from './walk';
 
-/** Offset of the sum that target t of a row belongs to. `shareOf` returns what the row adds to this sum. */
+/** Offset of the accumulator for target t of a row. `shareOf` returns the amount that the row adds to it. */
 // @ts-ignore: decorator
 @inline
 function cellOf(K: i32, targets: usize, t: usize): usize {
@@ -24,7 +24,7 @@ function shareOf(K: i32, targets: usize, t: usize, w: f64): f64 {
   return K > 0 ? w : w * <f64>load<f32>(targets + (t << 2));
 }
 
-/** Sets the sums for all targets of a node's rows to 0. */
+/** Zeroes the accumulators that the node's rows add to. */
 function clear(job: usize, sums: usize, rows: usize, m: i32): void {
   const K = field(job, CLASSES), T = <usize>field(job, TARGET_COUNT), table = place(job, TARGETS);
   for (let i: usize = 0; i < <usize>m << 2; i += 4) {
@@ -33,7 +33,7 @@ function clear(job: usize, sums: usize, rows: usize, m: i32): void {
   }
 }
 
-/** Adds up a node's rows. Returns true if they differ in a target. */
+/** Sums the targets of a node's rows. Returns true if any target varies in the node. */
 export function openSeveral(job: usize, lo: i32, m: i32): bool {
   const K = field(job, CLASSES), T = <usize>field(job, TARGET_COUNT), table = place(job, TARGETS), all = place(job, ALL);
   const rows = place(job, OWN_ROWS) + (<usize>lo << 2), weights = place(job, OWN_WEIGHTS) + (<usize>lo << 2);
@@ -55,7 +55,7 @@ export function openSeveral(job: usize, lo: i32, m: i32): bool {
   return differs;
 }
 
-/** Makes the open node a leaf, with the mean of each number, or the shares of the classes that its rows have. */
+/** Makes the open node a leaf, with the mean of each numeric target, or the shares of the classes in the node. */
 export function closeSeveral(job: usize, node: usize, lo: i32, m: i32): void {
   const K = field(job, CLASSES), T = <usize>field(job, TARGET_COUNT), table = place(job, TARGETS), all = place(job, ALL);
   const rows = place(job, OWN_ROWS) + (<usize>lo << 2), W = load<f64>(job + WEIGHT), list = field(job, WORD_COUNT);

@@ -1,16 +1,15 @@
-// Binned rows that are mostly zeros, for boosted trees. A row has an entry for each of its stored values:
+// Sparse binned rows, for boosted trees. A row has an entry for each of its stored values:
 //
-//   entry = column · 256 + bin        ascending; those of row i are entries[starts[i]] … entries[starts[i + 1] − 1]
+//   entry = column · 256 + bin        ascending; row i has entries[starts[i]] … entries[starts[i + 1] − 1]
 //
-// In all other columns the row is in the column's usual bin, that of 0. In a histogram (histograms.ts), the sum of
-// the usual bin is the sum of all rows less that of all other bins. As sums of integers are exact, the result is the
-// same as if every column had been added up.
+// In all other columns the row is in the column's usual bin, the bin that holds 0. In a histogram (histograms.ts), the
+// usual bin is computed as the total minus all other bins. Integer sums are exact, so the result equals a dense sum.
 import { binOf } from './bins';
 import { cellBytes } from './histograms';
 
 /**
- * Writes `starts` (u32, one more than rows) from the directory of all rows, and the bin of 0 for each of d columns to
- * `usual`, a byte each.
+ * Computes `starts` (u32, n + 1) from the directory of all rows. Writes each column's bin for the value 0 to `usual`
+ * (u8, d).
  */
 export function sparse_open(n: i32, directory: usize, starts: usize, d: i32, kinds: usize, cuts: usize, usual: usize): void {
   let all: u32 = 0;
@@ -24,7 +23,7 @@ export function sparse_open(n: i32, directory: usize, starts: usize, d: i32, kin
   }
 }
 
-/** Writes the entries of some rows. starts: where the first of these rows has its start. */
+/** Writes the entries of some rows. `starts` points to the start index of the first of these rows. */
 export function sparse_bins(
   count: i32, directory: usize, scale: f32, kinds: usize, cuts: usize, starts: usize, entries: usize,
 ): void {
@@ -56,7 +55,7 @@ export function sparse_fill(
   store<i64>(total, sum);
 }
 
-/** Sets the usual bin of each column to `total` less the sum of the other bins. */
+/** Sets the usual bin of each column to `total` minus the sum of the other bins. */
 export function sparse_rest(d: i32, kinds: usize, usual: usize, size: i32, cells: usize, total: usize): void {
   const all = load<i64>(total), behind = <usize>(size - 1) << 3;
   for (let j = 0; j < d; j++, cells += <usize>size << 3) {
@@ -69,8 +68,8 @@ export function sparse_rest(d: i32, kinds: usize, usual: usize, size: i32, cells
 }
 
 /**
- * Finds the bin of a row in a column among the row's entries. own: the place of the row's start; other: the bin if
- * there is no entry.
+ * Finds a row's bin in a column by binary search of its entries. `own` points to the row's start index. Returns
+ * `other` if the row has no entry in the column.
  */
 // @ts-ignore: decorator
 @inline
@@ -106,7 +105,7 @@ export function sparse_turn(
 ): void {
   memory.fill(columnStarts, 0, <usize>(d + 2) << 2);
   const end = entries + (<usize>load<u32>(starts + (<usize>n << 2)) << 2);
-  // Counts are stored two places further on. The loop that writes the entries moves them back to where they belong.
+  // Column j is counted at index j + 2. Index j + 1 is then its write cursor, and ends as the start of column j + 1.
   for (let at = entries; at < end; at += 4) {
     const count = columnStarts + (<usize>(load<u32>(at) >> 8) << 2);
     store<u32>(count, load<u32>(count, 8) + 1, 8);

@@ -1,10 +1,10 @@
-// The best split of a node's rows by one column. The score of a split should be as large as possible:
+// The best split of a node's rows by one column. The search maximises this score:
 //
 //   classes   Σ_k L_k² / L  +  Σ_k R_k² / R         L_k: weight of class k on the left, L = Σ_k L_k
 //   numbers   (Σ_L w y)² / L  +  (Σ_R w y)² / R
 //
 // It is the decrease of the Gini impurity, or of the variance, plus a constant. Rows move from the right side to the
-// left bin by bin. Few rows are sorted for that; many rows fill a histogram. Missing values are tried on both sides.
+// left bin by bin. Small nodes sort their rows; large ones fill a histogram. Missing values are tried on both sides.
 import { MISSING } from './bins';
 import {
   ALL, BIN, CELLS, CLASSES, CODES, COLUMN, LEAST, LEFT, MISSING_WAY, OWN_TARGETS, OWN_WEIGHTS, SCORE, SORTED, SQUARES,
@@ -123,10 +123,7 @@ function fillCells(job: usize, lo: i32, m: i32, least: i32, most: i32): void {
   }
 }
 
-/**
- * Tries the splits between the cells of a histogram. missing: the place of the cell of missing values; 0: there are
- * none.
- */
+/** Tries the splits between the cells of a histogram. `missing`: address of the cell for missing values, or 0. */
 function scanCells(job: usize, column: i32, least: i32, last: i32, missing: usize, missingLeft: i32): void {
   const left = place(job, LEFT), all = place(job, ALL), K = field(job, CLASSES), sum = load<f64>(job + SQUARES);
   const W = load<f64>(job + WEIGHT), limit = <f64>load<f32>(job + LEAST), cellBytes: usize = K > 0 ? <usize>K << 2 : 16;
@@ -175,7 +172,7 @@ export function rankCategories(job: usize, m: i32, ranks: usize): void {
     store<f64>(cell, load<f64>(cell) + w * y);
     store<f64>(cell, load<f64>(cell, 8) + w, 8);
   }
-  // Sorts the categories by their means, by insertion.
+  // Insertion sort of the categories by mean.
   const order = cells + 4096;
   let n: usize = 0;
   for (let code = 0; code < MISSING; code++) {
@@ -191,10 +188,7 @@ export function rankCategories(job: usize, m: i32, ranks: usize): void {
   for (let i: usize = 0; i < n; i++) store<u8>(ranks + load<u8>(order + i), <u8>i);
 }
 
-/**
- * Tries the splits between the cells of a histogram of bins from `least` to `most`, with missing values on either
- * side.
- */
+/** Scans the histogram of bins `least` to `most`. If there are missing values, tries them on both sides. */
 function scanBoth(job: usize, column: i32, least: i32, most: i32): void {
   const K = field(job, CLASSES), hasMissing = most == MISSING, last = hasMissing ? LAST : most;
   const missing = place(job, CELLS) + <usize>(MISSING - least) * (K > 0 ? <usize>K << 2 : 16);

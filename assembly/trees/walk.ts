@@ -1,15 +1,14 @@
 // Trees, and their predictions for rows.
 //
-// A node has 16 bytes. Its two children lie side by side after it; `child` is the number of the first one, counted
+// A node has 16 bytes. Its two children lie side by side after it; `child` is the index of the first one, counted
 // from the tree's first node.
 //
 //   split   { column, value (f32), child, flags }    x ≤ value goes to child, else to child + 1; a missing x goes
-//           to child + 1 unless flags has MISSING_LEFT. For categories (CATEGORY), value is a place among
-//           `words`: 8 words with a bit for each category that goes to child; or (SIZED) the number of words,
-//           then the words, and categories beyond them go to child + 1. With ZERO_MISSING, a number that is 0
-//           goes the way of missing ones.
+//           to child + 1 unless flags has MISSING_LEFT. For categories (CATEGORY), value is the index in
+//           `words` of a bitset of 8 words: the categories that go to child. With SIZED, the bitset begins with
+//           its word count, and categories beyond it go to child + 1. With ZERO_MISSING, 0 counts as missing.
 //   leaf    { −1, value, 0, flags }                  a number (f32) that is added up; or a class (CLASS) that
-//           gets a vote; or a place among `words` (MIXTURE): a count, then this many {class, share (f32)}
+//           gets a vote; or an index into `words` (MIXTURE): a count, then this many {class, share (f32)}
 
 export const MISSING_LEFT: i32 = 1;
 export const CATEGORY: i32 = 2;
@@ -33,8 +32,8 @@ function goesRight(x: f32, node: usize, flags: i32, words: usize): i32 {
 }
 
 /**
- * The leaf that a row reaches in a tree. marks: a bit for each column in which the row has a value, as other columns
- * of the row are undefined; 0: all columns have values.
+ * The leaf that a row reaches in a tree. `marks` is a bitmap of the columns that are set in `row`; the others are
+ * uninitialised and count as 0. If `marks` is 0, all columns are set.
  */
 // @ts-ignore: decorator
 @inline
@@ -73,7 +72,7 @@ function add(leaf: usize, words: usize, own: usize, scores: usize): void {
   store<f32>(cell, load<f32>(cell) + (flags & CLASS ? 1 : load<f32>(leaf, 4)));
 }
 
-/** Writes rows as d f32 each to `to`; dense f32 rows stay where they are. places: gets the place of each row (u32). */
+/** Unpacks rows to `to`, d f32 each; dense f32 rows are not copied. Writes each row's address to `places` (u32). */
 function openRows(storage: i32, count: i32, directory: usize, d: i32, places: usize, to: usize, pairs: usize): void {
   const rowBytes = <usize>d << 2;
   for (const end = places + (<usize>count << 2); places < end; places += 4, directory += 16) {
@@ -98,8 +97,8 @@ function markBytes(d: i32): usize {
 }
 
 /**
- * Like openRows, for rows that are lists of entries. `marks` gets a bit for each column with a value. All other
- * columns are not written, so that they take no room in the caches.
+ * Like openRows, for sparse rows. `marks` gets a bit for each column with a value. The other columns are not written,
+ * which keeps them out of the CPU caches.
  */
 function openEntries(count: i32, directory: usize, d: i32, places: usize, to: usize, marks: usize): void {
   const rowBytes = <usize>d << 2, own = markBytes(d);
@@ -120,9 +119,9 @@ function openEntries(count: i32, directory: usize, d: i32, places: usize, to: us
  * trees). Tree t adds its numbers to score t mod K.
  *
  *   starts   i32: the first node of each tree, and the beginning of its words
- *   bags     bits, `bagBytes` for each tree, which skips the rows whose bit is set; 0: no row is skipped
- *   row      number of the first row, for `bags`
- *   work     4 count bytes; if rows are not dense f32, (count + 2) (d + 16) · 4 more; for lists of entries also
+ *   bags     a bitmap of `bagBytes` per tree: the rows that the tree skips; 0: no row is skipped
+ *   row      index of the first row, for `bags`
+ *   work     4 count bytes; if rows are not dense f32, (count + 2) (d + 16) · 4 more; for sparse rows also
  *            a bit for each column
  */
 export function trees_score(

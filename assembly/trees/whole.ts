@@ -1,11 +1,11 @@
-// Grows a boosted tree in one thread that has all rows. The tree is the same, to the bit, as the one that
-// src/models/trees/boosting/grow.ts grows with many threads, but no call is needed for each of its steps. The deepest
+// Grows a boosted tree in one thread that has all rows. The tree is bit-identical to the one that
+// src/models/trees/boosting/grow.ts grows with many threads, but needs no kernel call per step. The deepest
 // node is split first, so that few histograms are in use at once. If the number of leaves is limited, the node with
 // the largest gain is split first. Rows are sorted by leaf.
 //
 //   fill the root ─▶ search ─▶ take an open node ─▶ split its rows ─▶ fill the smaller child ─▶ search …
 //
-// The histogram of the larger child is the parent's less that of the smaller child.
+// The histogram of the larger child is the parent's minus the smaller child's.
 import { boost_find } from './find';
 import { boost_add } from './gradients';
 import { boost_clear, boost_fill, boost_merge, boost_part, boost_rows } from './histograms';
@@ -20,8 +20,8 @@ const FOUND_COLUMN: usize = 88;
 /** Learning rate and prediction before the first tree, f64. */
 const RATE: usize = 144;
 const PRIOR: usize = 152;
-// Sizes: rows, columns, columns of a group of bins, cells of a column, largest number of levels and of leaves (0: any
-// number), number of trees in a turn, and the number of this one.
+// Sizes: rows, columns, columns per group of bins, histogram cells per column, maximum depth and maximum leaves (0: no
+// limit), trees per boosting round, and the index of this tree in its round.
 const ROWS: usize = 160;
 const COLUMNS: usize = 164;
 const WIDTH: usize = 168;
@@ -30,7 +30,7 @@ const DEPTH: usize = 176;
 const LEAVES: usize = 180;
 const OUTPUTS: usize = 184;
 const OUTPUT: usize = 188;
-// The binned rows. If STARTS is not 0, the rows are mostly zeros, and are read through their entries (sparse.ts).
+// The binned rows. If STARTS is not 0, the rows are sparse, and are read through their entries (sparse.ts).
 const BINS: usize = 192;
 const KINDS: usize = 196;
 const CUTS: usize = 200;
@@ -47,7 +47,7 @@ const GRADIENTS: usize = 232;
 const SCORES: usize = 236;
 const ORDER: usize = 240;
 const SPARE: usize = 244;
-// The growing nodes, a list with room for the same number, the histograms, and the list of free histograms.
+// The nodes under construction, the heap of open nodes (same capacity), the histograms, and their free list.
 const GROWING: usize = 248;
 const OPEN: usize = 252;
 const HISTOGRAMS: usize = 256;
@@ -56,8 +56,8 @@ const FREE: usize = 260;
 const NODES: usize = 264;
 const NOTES: usize = 268;
 const WORDS: usize = 272;
-// Number of nodes and of words, of leaves, of open nodes and of free histograms; the node whose rows are being added
-// up, and the next of these rows.
+// Counts of nodes, words, leaves, open nodes and free histograms. FILLED: the node whose histogram is being filled.
+// NEXT_ROW: the next row to add to it.
 const NODE_COUNT: usize = 276;
 const WORD_COUNT: usize = 280;
 const LEAF_COUNT: usize = 284;
@@ -67,8 +67,8 @@ const FILLED: usize = 296;
 const NEXT_ROW: usize = 300;
 
 // A growing node has 128 bytes: first and last row, level, the first of its children (0: none), its histogram, and
-// its split, as boost_find has found it. f64: gain, G and H, those of the left child, limits of the node's value, and
-// its rank among open nodes.
+// its split, as boost_find has found it. f64: gain, G and H, the left child's G and H, bounds of the node's value, and
+// its priority in the heap.
 const NODE_SHIFT: usize = 7;
 const FIRST: usize = 0;
 const LAST: usize = 4;
@@ -129,7 +129,7 @@ function beginFill(job: usize, id: i32): void {
   store<i32>(job + FREE_COUNT, left);
   store<i32>(node, load<i32>(place(job, FREE) + (<usize>left << 2)), HISTOGRAM);
   boost_clear(field(job, COLUMNS), place(job, KINDS), field(job, SIZE), histogramAt(job, node));
-  // If rows are lists of entries, SPARE has the sum of all rows.
+  // For sparse rows, SPARE accumulates the total of the node's gradients.
   store<i64>(place(job, SPARE), 0);
   store<i32>(job + FILLED, id);
   store<i32>(job + NEXT_ROW, load<i32>(node, FIRST));
@@ -141,7 +141,7 @@ function release(job: usize, node: usize): void {
   store<i32>(job + FREE_COUNT, count + 1);
 }
 
-/** Adds up some more rows of the node that is being filled. Returns their number. */
+/** Adds the next chunk of rows to the histogram that is being filled. Returns the number of rows. */
 function fillOn(job: usize): i32 {
   const node = nodeAt(job, field(job, FILLED)), first = field(job, NEXT_ROW), count = min(CHUNK, load<i32>(node, LAST) - first);
   const rows = rowsAt(job, first), gradients = place(job, GRADIENTS), cells = histogramAt(job, node), size = field(job, SIZE);
@@ -155,7 +155,7 @@ function fillOn(job: usize): i32 {
   return count;
 }
 
-/** True if open node a is split before b: the deeper one is, or the one with the larger gain. */
+/** Heap order: true if node a is split before b. The priority is the depth, or the gain if leaves are limited. */
 // @ts-ignore: decorator
 @inline
 function isBefore(job: usize, a: i32, b: i32): bool {
@@ -217,7 +217,7 @@ function search(job: usize, id: i32): void {
     store<f64>(node, load<f64>(job, 64), H);
   }
   if (load<i32>(job, FOUND_COLUMN) < 0) return release(job, node);
-  // If no training row has a missing value, missing values of later rows go to the side with more rows.
+  // If no training row has a missing value, missing values at prediction time go to the heavier side.
   const way = load<i32>(job, 96), missingLeft = way == 2 ? 2 * load<f64>(job, 80) > load<f64>(job, 64) : way == 1;
   store<i32>(node, load<i32>(job, FOUND_COLUMN), COLUMN);
   store<i32>(node, load<i32>(job, 92), BIN);
@@ -236,7 +236,7 @@ function valueOf(job: usize, g: f64, h: f64, node: usize): f64 {
   return min(max(value, load<f64>(node, NODE_LOW)), load<f64>(node, NODE_HIGH));
 }
 
-/** Sorts the rows of a node by its split. Returns the number of rows on the left. */
+/** Partitions the rows of a node by its split. Returns the number of rows on the left. */
 function part(job: usize, node: usize): i32 {
   const first = load<i32>(node, FIRST), count = load<i32>(node, LAST) - first, rows = rowsAt(job, first);
   const column = load<i32>(node, COLUMN), flags = load<i32>(node, FLAGS), width = field(job, WIDTH);
@@ -263,7 +263,7 @@ function newNode(job: usize, parent: usize, id: i32, first: i32, last: i32, g: f
   store<f64>(node, load<f64>(parent, NODE_HIGH), NODE_HIGH);
 }
 
-/** Limits the values of a node's children if the prediction must rise (1) or fall (−1) with its column. */
+/** Bounds the values of a node's children if its column has a monotone constraint: rising (1) or falling (−1). */
 function limit(job: usize, node: usize): void {
   const sign = place(job, SIGNS) ? load<i32>(place(job, SIGNS) + (<usize>load<i32>(node, COLUMN) << 2)) : 0;
   if (sign == 0) return;
@@ -274,7 +274,7 @@ function limit(job: usize, node: usize): void {
   store<f64>(sign > 0 ? right : left, middle, NODE_LOW);
 }
 
-/** Splits a node. Returns true if its children may be split as well. Then one of them is being filled. */
+/** Splits a node. If its children may be split too, starts the smaller child's histogram and returns true. */
 function split(job: usize, id: i32): bool {
   const node = nodeAt(job, id), child = field(job, NODE_COUNT), first = load<i32>(node, FIRST), last = load<i32>(node, LAST);
   const middle = first + part(job, node), a = load<f64>(node, LEFT_H), b = load<f64>(node, H) - a;
@@ -295,10 +295,7 @@ function split(job: usize, id: i32): bool {
   return true;
 }
 
-/**
- * Searches the node that has been filled, and its sibling, whose histogram is the parent's less the one of the filled
- * node.
- */
+/** Searches the filled node and its sibling for splits. The sibling's histogram is computed by subtraction. */
 function searchFilled(job: usize): void {
   const id = field(job, FILLED), own = histogramAt(job, nodeAt(job, id)), d = field(job, COLUMNS), size = field(job, SIZE);
   const kinds = place(job, KINDS);
@@ -365,7 +362,7 @@ export function boost_begin(job: usize, kept: i32): void {
 }
 
 /**
- * Continues to grow the tree. Returns 0 when it is complete, else 1. budget: number of cells to add up or to search
+ * Continues to grow the tree. Returns 0 when it is complete, else 1. `budget`: number of cells to add up or to search
  * before returning.
  */
 export function boost_grow(job: usize, budget: f64): i32 {

@@ -52,7 +52,7 @@ export function marks_of_rows(count: i32, rowBytes: i32, values: usize, marks: u
   }
 }
 
-/** Lists the rows within [first, last), with their places in `rows`. Returns how many there are. */
+/** Lists the rows within [first, last), with their indices in `rows`. Returns how many there are. */
 export function rows_within(
   count: i32, first: i32, last: i32, rows: usize, outRows: usize, outPicks: usize,
 ): i32 {

@@ -1,6 +1,6 @@
-// Copies rows between tables and messages. In a table, rows are padded to rowBytes bytes each. In a message, the
-// `columns` values of one row directly follow those of another. `rows` has the numbers of the rows (i32); 0: they are
-// the rows from `base` on.
+// Copies rows between tables and messages. In a table, rows are padded to rowBytes bytes each. In a message, rows
+// are packed: `columns` values each, without padding. `rows` points to the row indices (i32). If it is 0, the rows
+// are consecutive from `base` on.
 
 // @ts-ignore: decorator
 @inline
@@ -68,8 +68,8 @@ function copy(n: i32, x: usize, y: usize): void {
 }
 
 /**
- * y ← y + x. Returns −1, or the first i whose sum is not finite. In that case nothing is added from the group of 4
- * with i on.
+ * y ← y + x. Returns −1, or the first i whose sum is not finite. In that case the addition stops before the
+ * SIMD vector that contains i.
  */
 // @ts-ignore: decorator
 @inline
@@ -103,8 +103,8 @@ function addIntegers(n: i32, x: usize, y: usize): void {
 }
 
 /**
- * Adds row picks[i] of `values` to base row rows[i]. A row of `values` begins every valueBytes bytes. picks 0: the
- * rows of `values` are in order. Returns −1, or the first i with a sum that is not finite.
+ * Adds row picks[i] of `values` to base row rows[i]. The stride of `values` is valueBytes. If `picks` is 0, the
+ * rows of `values` are taken in order. Returns −1, or the first i with a sum that is not finite.
  */
 export function rows_add(
   isFloat: i32, count: i32, columns: i32, rowBytes: i32, valueBytes: i32,

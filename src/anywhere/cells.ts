@@ -1,14 +1,14 @@
-// A row of a program: cells by the names of their columns.
+// A row as a program passes it: an object that maps column names to cells.
 import { configError } from '../base/errors.ts';
 import type { Cell } from '../data/open/tables/cells.ts';
 import { isMissing } from '../data/missing.ts';
 import { findRewritten } from '../data/table/rewritten-names.ts';
 import { cellName, type Schema } from '../data/table/schema.ts';
 
-/** Columns by their names. */
+/** Cells, keyed by column name. */
 export type Row = { readonly [column: string]: Cell };
 
-/** True if a row is an array, typed or not, or similar to one. */
+/** True if a row is an array, a typed array, or array-like. */
 export function isNumbers(row: object): row is ArrayLike<number> {
   return Array.isArray(row) || ArrayBuffer.isView(row) || ('length' in row && '0' in row);
 }
@@ -22,10 +22,7 @@ function isCell(cell: unknown): cell is Cell {
 export const hasCell = (row: Row, name: string): boolean =>
   name in row && (!(name in Object.prototype) || Object.hasOwn(row, name));
 
-/**
- * True for a plain object in place of a cell, as in JSON. The members of the object are columns, such as
- * `size.width`.
- */
+/** True if a cell is a nested plain object, as in JSON. Its members are columns such as `size.width`. */
 export function isRecord(cell: unknown): cell is Row {
   if (typeof cell !== 'object' || cell === null) return false;
   const prototype: unknown = Object.getPrototypeOf(cell);
@@ -49,8 +46,8 @@ export function valueOf(row: Row, name: string): unknown {
 }
 
 /**
- * A cell of a row; undefined if the row lacks the column. `place`: name of the row in messages. @throws ERR_CONFIG
- * for a value that is no cell
+ * A cell of a row; undefined if the row lacks the column. `place`: name of the row in messages.
+ * @throws ERR_CONFIG for a value that is not a valid cell
  */
 export function cellOf(row: Row, name: string, place: string): Cell {
   const cell = valueOf(row, name);
@@ -59,7 +56,7 @@ export function cellOf(row: Row, name: string, place: string): Cell {
   throw configError(rule, cell);
 }
 
-/** Names of a model's columns in its rows: converted models may have been trained under rewritten names. */
+/** The row's key for each of the model's columns. Converted models may have been trained with rewritten names. */
 export function namesIn(row: Row, { features, rewritten }: Schema): readonly string[] {
   const own = features.map(cellName);
   if (!rewritten || own.every((name) => name in row)) return own;
@@ -70,7 +67,7 @@ export function namesIn(row: Row, { features, rewritten }: Schema): readonly str
   return own.map((name, i) => names[places[i]!] ?? name);
 }
 
-/** True if a cell has a category that the training data did not have. Missing cells have none. */
+/** True if a cell has a category that the training data did not have. False for missing cells. */
 export function isUnknown(categories: readonly string[], cell: Cell): boolean {
   const text = String(cell ?? '')
     .normalize('NFC')

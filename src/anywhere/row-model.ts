@@ -1,5 +1,5 @@
-// A saved model that predicts one row at a time by plain arithmetic, without kernels, threads and Node. The
-// computations of each model are in `one-row.ts` of its family in src/models.
+// A saved model that predicts one row at a time by plain arithmetic, without kernels, threads and Node. Each model's
+// arithmetic is in `one-row.ts` of its family in src/models.
 import { SystemError } from '../base/errors.ts';
 import type { NamedTensor } from '../data/tensors.ts';
 import { modelsBy } from '../models/contract/targets.ts';
@@ -14,13 +14,13 @@ export type SavedModel = {
 /** A class, a number, or several numbers. */
 export type Prediction = string | number | boolean | readonly number[];
 
-/** For a model of several targets, a prediction for each by its name. */
+/** For a model of several targets, the predictions, keyed by target name. */
 export type TargetsPrediction = Readonly<Record<string, string | number | boolean>>;
 
 /** A predicted number, with the ends of the interval around it. */
 export type Ranged = { readonly value: number; readonly low: number; readonly high: number };
 
-/** Columns by their names, or a list of numbers; for a model of texts, a text. */
+/** The input of a prediction: cells keyed by column name, a list of numbers, or a string for a text model. */
 export type Given = object | string;
 
 export type RowModel<P extends Prediction | TargetsPrediction = Prediction> = {
@@ -28,15 +28,15 @@ export type RowModel<P extends Prediction | TargetsPrediction = Prediction> = {
   readonly classes: readonly P[];
   /** @throws ERR_CONFIG for a row that lacks a column, ERR_DATA for a number that is too large */
   predict(row: Given): P;
-  /** The probabilities, in the order of `classes`. @throws ERR_CONFIG for a model without probabilities, too */
+  /** The probabilities, in the order of `classes`. @throws as `predict`, and ERR_CONFIG if the model has none */
   probabilities(row: Given): number[];
-  /** For models of numbers that were trained with an interval. */
+  /** Present in regression models that were trained with a prediction interval. */
   interval?(row: Given): Ranged;
   /** For models of several targets: the model of each, with its classes and probabilities. */
   readonly targets?: Readonly<Record<string, RowModel>>;
 };
 
-/** The probabilities of a model with several targets, or without classes. @throws ERR_CONFIG */
+/** Stands in for `probabilities` in a model with several targets or without classes. @throws ERR_CONFIG always */
 export const withoutClasses = () => {
   throw new SystemError('ERR_CONFIG', 'the model has no classes of its own, so no probabilities');
 };
@@ -72,7 +72,7 @@ export function openModel<P extends Prediction | TargetsPrediction>(
 
 /**
  * Opens a saved model. `card`: the content of model.json, as `JSON.parse` returns it; `weights`: the bytes of
- * weights.safetensors. `P`: type of its predictions, if known. @throws ERR_CHECKPOINT if it is no saved model,
+ * weights.safetensors. `P`: type of its predictions, if known. @throws ERR_CHECKPOINT if it is not a saved model,
  * ERR_CONFIG if it needs the library, or another file of `perpetuum/anywhere`
  */
 export type Open = <P extends Prediction | TargetsPrediction = Prediction>(

@@ -1,4 +1,4 @@
-// Turns a row into the numbers that a model takes, by the schema that is saved with it. A cell means the same as in
+// Encodes a row as a feature vector, using the schema saved with the model. A cell means the same as in
 // a file: src/data/table/plan.ts gives the kernels the same rules.
 import { configError, SystemError } from '../base/errors.ts';
 import { readerOf, type Read } from '../data/cells/read.ts';
@@ -19,7 +19,7 @@ import {
 import { cellOf, hasCell, namesIn, type Row } from './cells.ts';
 import { openWords } from './words.ts';
 
-/** Writes a cell into a row. `since`: the cell of another column, for the days between two dates. */
+/** Encodes a cell into the feature vector `x`. `since`: the start date, for a feature that counts days between two. */
 type Write = (cell: Cell, x: Float32Array, since: Cell) => void;
 
 type NumericColumn = NumberColumn | CodeColumn;
@@ -73,7 +73,7 @@ function categoryWriter(
   };
 }
 
-/** Writes a part of a date, which has a column for each of its values. */
+/** One-hot encodes a part of a date. */
 function partWriter(feature: CategoryColumn, schema: Schema, { textOf }: Texts): Write {
   const read = readerOf(feature, schema);
   return (cell, x) => {
@@ -106,7 +106,7 @@ export function openRows(schema: Schema, columns: number): (row: Row) => Float32
       const name = names[i]!;
       let cell = cellOf(row, name, 'row');
       if (cell === undefined && !hasCell(row, name)) {
-        // A name may differ in capitals and blanks, as in files.
+        // A name may differ in case and spaces, as in files.
         const like = Object.keys(row).filter((other) => folded(other) === folded(name));
         if (like.length === 1) cell = cellOf(row, like[0]!, 'row');
         else if (features[i]!.aside !== true) {

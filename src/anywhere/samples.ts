@@ -1,4 +1,4 @@
-// Models of tables and of lists of numbers.
+// Builds the RowModel of a model whose input is a table row or a list of numbers.
 import { configError, SystemError } from '../base/errors.ts';
 import { dayText } from '../base/day-text.ts';
 import { softmax } from '../base/softmax.ts';
@@ -18,7 +18,7 @@ import { openRows } from './rows.ts';
 
 type Facts = {
   readonly classes: readonly string[];
-  /** Classes with their types, in models that a program trained: numbers, true and false. */
+  /** The classes as their original values (numbers, booleans), for models trained through the library. */
   readonly labels?: readonly Prediction[];
   readonly features: number;
   readonly schema?: Schema;

@@ -1,4 +1,4 @@
-// Models besides networks, by name.
+// All models except neural networks, by name.
 import { configError } from '../base/errors.ts';
 import { tensorsOf } from '../data/tensors.ts';
 import { openCentres } from '../models/clusters/one-row.ts';

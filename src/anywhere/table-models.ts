@@ -1,4 +1,4 @@
-// Models of tables, by name.
+// Linear and tree models, by name.
 import { openKernel } from '../models/linear/svm/kernel/one-row.ts';
 import { openLine, openLineInterval } from '../models/linear/one-row.ts';
 import { openInterval, openWalk, valuesIn } from '../models/trees/one-row.ts';

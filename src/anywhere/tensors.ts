@@ -18,7 +18,7 @@ export function readTensors(file: ArrayBuffer | Uint8Array): readonly NamedTenso
     ({ name, shape, type, from, count }) => {
       const Values = tensorTypes[type];
       const at = first + from;
-      // A copy is aligned, the original may not be.
+      // Copy the bytes: typed arrays need alignment, which the original may lack.
       const { buffer } = bytes.slice(at, at + count * Values.BYTES_PER_ELEMENT);
       return { name, shape, values: new Values(buffer) };
     },

@@ -14,17 +14,17 @@ type Facts = {
   readonly beta: number;
   readonly classes: readonly string[];
   readonly vocabulary: readonly string[];
-  /** Documents have several labels, and so have predictions: 1,2. */
+  /** Multi-label: documents and predictions have sets of labels, written as "1,2". */
   readonly sets?: boolean;
   readonly cut?: boolean;
   /** Number of passes whose counts medlda has added up. */
   readonly samples?: number;
 };
 
-/** Most tokens of a document: a document with more would take too long, since each token is drawn many times. */
+/** Maximum tokens in a document. More would take too long, since each token is sampled many times. */
 const TOKENS_MAX = 1e6;
 
-/** Word numbers of all tokens, from the count of each word. */
+/** Expands word counts into one word index per token. */
 function tokensOf(counts: ArrayLike<number>, words: number): number[] {
   const all = Array.from(counts);
   const isCount = (count: number) => Number.isInteger(count) && count >= 0;
@@ -35,7 +35,7 @@ function tokensOf(counts: ArrayLike<number>, words: number): number[] {
   throw configError(`a document must have ${words} counts, ${TOKENS_MAX} in all at most`, counts);
 }
 
-/** Turns a document into the numbers of its known words, in ascending order. */
+/** Turns a document into the indices of its known words, in ascending order. */
 function reader({ vocabulary, cut, words }: Facts): (document: Given) => number[] {
   const places = new Map(vocabulary.map((word, i) => [word, i]));
   const wordsOf = splitterFor(vocabulary, cut);

@@ -1,9 +1,9 @@
-// The words of a cell as columns: split like assembly/parse/words.ts, weighted like table_weigh in parse/table.ts.
+// Bag-of-words features of a text cell: split like assembly/parse/words.ts, weighted like table_weigh (parse/table.ts).
 import type { WordsColumn } from '../data/table/schema.ts';
 import { cutText } from '../data/parse/cut-words.ts';
 import { isLong, isPair, isTag, plainText, withoutTags, WORD } from '../data/parse/word.ts';
 
-/** Converts letter by letter, as a table would: a final sigma becomes a normal one. */
+/** Lower-cases letter by letter, as a lookup table would. So Σ becomes σ even at the end of a word. */
 const small = (word: string) =>
   Array.from(word, (sign) => String.fromCodePoint(sign.toLowerCase().codePointAt(0)!)).join('');
 
@@ -17,13 +17,13 @@ export function splitterFor(known: readonly string[], cut: boolean | undefined) 
   };
 }
 
-/** The words, and those side by side: `not good`. */
+/** The words, plus their bigrams, such as `not good`. */
 function withPairs(found: readonly string[]): readonly string[] {
   const words = found.filter(isLong);
   return [...words, ...words.slice(1).map((word, i) => `${words[i]} ${word}`)];
 }
 
-/** Writes the weights of a column's words in a text into a row. */
+/** Returns a function that writes a text's word weights (counts, or tf-idf) into the feature vector. */
 export function openWords({ words, rarity, cut, to }: WordsColumn) {
   const places = new Map(words.map((word, i) => [word, i]));
   const hasPairs = words.some(isPair);

@@ -1,4 +1,4 @@
-// Autoencoders: networks that encode rows as few numbers.
+// Autoencoders: networks that compress each row to a short code of numbers.
 //
 //     const codes = await new Autoencoder({ layers: '64,8,64' }).fit(rows);
 //     await codes.transform(rows);                                                  // 8 numbers for each row
@@ -40,7 +40,7 @@ export class AutoencoderModel {
     return this.#predictor.predict(X);
   }
 
-  /** The code of one row, at once and in the caller's thread. */
+  /** The code of one row, computed synchronously in the caller's thread. */
   transformOne<R extends AnyRow>(
     row: R | ArrayLike<number>,
     checks: RowChecks = {},
@@ -48,12 +48,12 @@ export class AutoencoderModel {
     return this.#predictor.oneFor(row, checks).predict(row) as readonly number[];
   }
 
-  /** The rows that codes stand for, a number for each column. */
+  /** Reconstructs rows from their codes, with a number for each column. */
   inverseTransform(codes: Numbers): Promise<number[][]> {
     return this.#predictor.restore(codes);
   }
 
-  /** Evaluates the codes. loss: the share of the columns that is lost, 0.5 for all of it. */
+  /** Evaluates the reconstruction. `loss` is 0 if nothing is lost, and 0.5 if everything is. */
   async score<R extends AnyRow>(X: Numbers | readonly R[]): Promise<Metrics> {
     return (await this.#predictor.evaluate(X)).metrics;
   }
@@ -64,7 +64,7 @@ export class AutoencoderModel {
   }
 }
 
-/** Encodes rows as few numbers, from which a network restores their columns. */
+/** Compresses each row to a few numbers, from which a network reconstructs its columns. */
 export const Autoencoder = patternsOf<DnnFitOptions, AutoencoderModel>(dnn, AutoencoderModel, {
   task: 'autoencoder',
 });

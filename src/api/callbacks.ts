@@ -1,21 +1,21 @@
-// Calls functions of the caller during a job. They are called from timers and messages, where an exception would
-// end the process: here it ends the job, with the same error.
+// Runs the user's callbacks during a job. They are called from timers and message handlers, where an exception would
+// end the process. This wrapper catches the exception, and fails the job with it instead.
 
 import { inPrograms, reworded } from './spelling.ts';
 
-/** Calls a function of the caller's. */
+/** Calls a user callback, and catches its errors. */
 type Call = (callback: () => unknown) => void;
 
 /**
  * Runs `body` with a signal that fires when `signal` does or when a callback fails.
- * @throws the error of the first callback that failed, also asynchronously; else the error of `body`
+ * @throws the error of the first callback that threw or rejected; else the error of `body`
  */
 export async function withCallbacks<T>(
   signal: AbortSignal | undefined,
   body: (signal: AbortSignal, call: Call) => Promise<T>,
 ): Promise<T> {
   const failed = new AbortController();
-  // A listener would be wrong: Node warns of a leak when one signal has many, as when many fits share it.
+  // Not `addEventListener`: if many fits share one signal, Node would warn of a listener leak.
   const either = AbortSignal.any(signal ? [signal, failed.signal] : [failed.signal]);
   const errors: unknown[] = [];
   let over = false;

@@ -44,7 +44,7 @@ export class ClassModel<L extends AnyLabel = Label> {
 
   constructor(fitted: Fitted, options: FitOptions) {
     const { facts, summary } = fitted;
-    // Classes from files are texts; those from programs may be numbers, true and false.
+    // Classes read from files are strings. Labels passed to the library may also be numbers or booleans.
     const classes = (facts['labels'] ?? facts['classes']) as readonly L[];
     this.classes = classes;
     this.summary = summary;
@@ -70,9 +70,9 @@ export class ClassModel<L extends AnyLabel = Label> {
   }
 
   /**
-   * The weight of a column, such as `age` or `city=Paris`, for models trained on rows as objects; for mlr with more
-   * than two classes, the weight for one of them. @throws ERR_CONFIG for an unknown column or class, and for a model
-   * that is not linear
+   * The weight of a column, such as `age` or `city=Paris`, for models trained on rows as objects. `label` selects the
+   * class; the default is the last one.
+   * @throws ERR_CONFIG for an unknown column or class, and for a model that is not linear
    */
   weightOf(column: string, label: L | undefined = this.classes.at(-1)): number {
     const { weights } = this;
@@ -108,14 +108,14 @@ export class ClassModel<L extends AnyLabel = Label> {
   }
 
   /**
-   * The most likely label of one row, at once and in the caller's thread. A model of images also takes the bytes,
-   * the path or the URL of a file, and returns a promise.
+   * The most likely label of one row, computed synchronously in the caller's thread. An image model also takes the
+   * bytes, path or URL of a file, and then returns a promise.
    */
   predictOne<R extends OneRow>(row: R, checks: RowChecks = {}): Answer<R, L> {
     return this.#predictor.predictOne(row, checks);
   }
 
-  /** Class probabilities of one row, at once and in the caller's thread. */
+  /** Class probabilities of one row, computed synchronously in the caller's thread. */
   probabilitiesOf<R extends AnyRow>(row: R | ArrayLike<number>, checks: RowChecks = {}): number[] {
     checkCalibrated(this.#predictor.fitted);
     return this.#predictor.oneFor(row, checks).probabilities(row);
@@ -129,7 +129,7 @@ export class ClassModel<L extends AnyLabel = Label> {
     return (await this.#predictor.evaluate(X, y)).metrics;
   }
 
-  /** Evaluates each class, with the confusion matrix, and compares with always predicting the most frequent label. */
+  /** Reports metrics per class and the confusion matrix, beside a baseline that predicts the most frequent label. */
   async report<R extends AnyRow>(X: Numbers | readonly R[], y?: LabelList): Promise<ClassReport> {
     const { report } = await this.#predictor.evaluate(X, y);
     if (report?.kind === 'classes') return report;
@@ -137,8 +137,8 @@ export class ClassModel<L extends AnyLabel = Label> {
   }
 
   /**
-   * Explains the effect of each column on the score. With labelled rows, also the accuracy that is lost without
-   * each column. Neural networks and neighbours need rows. @throws ERR_CONFIG without them
+   * Explains the effect of each column on the score. With labelled rows, it also reports the accuracy that is lost
+   * without each column. @throws ERR_CONFIG if `X` is missing for a neural network or nearest neighbours
    */
   explain<R extends AnyRow>(
     X?: Numbers | readonly R[],

@@ -3,7 +3,7 @@ import type { Fitted } from './fitted.ts';
 import { optionNames, warnOfUnknown, type Known } from './unknown-options.ts';
 
 export type Fitting<Params, Members> = Members & {
-  /** The options of the object. */
+  /** The options passed to the constructor. */
   readonly params: Params;
   /** The same model with other options. */
   clone(changes?: Params): Fitting<Params, Members>;
@@ -18,11 +18,11 @@ export type Loading = {
   readonly open: (fitted: Fitted) => object | Promise<object>;
 };
 
-/** The facts about a class for `load`, with the name of its models; undefined for any other value. */
+/** The `Loading` of an estimator class, with its model name in `of`. Undefined if `type` is not such a class. */
 export const loadingOf = (type: object): (Loading & { readonly of: string }) | undefined =>
   (type as { readonly loading?: Loading & { readonly of: string } }).loading;
 
-/** Returns a class whose objects have the given functions for their options, like `fit`. `known`: the valid options. */
+/** Builds an estimator class. `membersFor` makes its methods, such as `fit`, from the options that `known` lists. */
 export function classOf<Params extends object, Members extends { readonly fit: unknown }>(
   known: Known,
   membersFor: (params: Params) => Members,

@@ -33,11 +33,11 @@ export type FitOptions = {
   readonly staleness?: number;
   /** A fitted or loaded model of the same kind, from which the fit continues: see docs/reference/saved-models.md. */
   readonly warmStart?: FittedModel;
-  /** Types of columns, where they cannot be told from the rows. */
+  /** Column types, for columns whose type cannot be inferred from the rows. */
   readonly table?: TableOptions;
   readonly signal?: AbortSignal;
   onProgress?(values: Metrics): void;
-  /** Called with notes for people, such as about the data. */
+  /** Called with human-readable notes, such as remarks about the data. */
   onMessage?(text: string): void;
 };
 
@@ -50,8 +50,8 @@ export function predictionOptions({ threads, consistency }: FitOptions): FitOpti
 }
 
 /**
- * Runs `body` on the program's threads when its turn comes, with `data` as it is at the time of the call, even if
- * the caller changes its arrays later.
+ * Queues `body` to run on the program's threads. If the job has to wait, `data` is copied, so that the caller's later
+ * changes to its arrays do not affect it.
  */
 export function onThreads<D, T>(
   job: 'fit' | 'predict',
@@ -87,7 +87,7 @@ function copyOf<D>(data: D): D {
   try {
     return structuredClone(data);
   } catch {
-    // Proxies, as frameworks have them, cannot be copied: they are read when the job's turn comes.
+    // Proxies, such as the reactive state of UI frameworks, cannot be cloned. They are read when the job starts.
     return data;
   }
 }

@@ -8,9 +8,9 @@ export type ExplainOptions = {
   readonly row?: number;
   /** The class whose score is explained; by default the second of two, else the predicted class of the row. */
   readonly label?: string | number | boolean;
-  /** Largest number of columns in the explanation, which has the most important ones first; default 20. */
+  /** Maximum number of columns to show, most important first; default 20. */
   readonly show?: number;
-  /** Writes the explanation to a file as a page for a browser, with this heading. */
+  /** Writes the explanation to `file` as an HTML page, with `title` as its heading. */
   readonly page?: { readonly file: string; readonly title?: string };
   /** For trees and linear models: writes the contribution of each cell of every row to a CSV file. */
   readonly rows?: string;

@@ -25,7 +25,7 @@ export type NmfFitOptions = FitOptions & Settings<typeof nmf>;
 export type SparseCodingFitOptions = FitOptions & Settings<typeof sparseCoding>;
 export type PcaFitOptions = FitOptions & Settings<typeof pca>;
 
-/** Rows of `columns` numbers, without a copy. */
+/** Splits a flat array into rows of `columns` numbers, without copying. */
 function cut(values: Float32Array, columns: number): Float32Array[] {
   return Array.from({ length: values.length / columns }, (_, i) =>
     values.subarray(i * columns, (i + 1) * columns),
@@ -51,7 +51,7 @@ export class FactorModel {
     });
   }
 
-  /** The factors that rows are composed of, each a number for each column: principal components, or parts. */
+  /** The factors, such as principal components or NMF parts. Each has one number per column. */
   get factors(): Float32Array[] {
     const { facts } = this.#predictor.fitted;
     return cut(this.#predictor.floats(this.#predictor.factors), facts['features'] as number);
@@ -68,14 +68,14 @@ export class FactorModel {
   }
 
   /**
-   * Restores rows from their codes, a number for each of `columns`, as far as `transform` has kept them. @throws
-   * ERR_CONFIG for a learned distance, which cannot be inverted
+   * Approximately reconstructs rows from their codes, with a number for each of `columns`.
+   * @throws ERR_CONFIG for a learned distance, which cannot be inverted
    */
   async inverseTransform(codes: Numbers): Promise<Float32Array[]> {
     return this.#predictor.restore(codes);
   }
 
-  /** Evaluates how much of the rows is lost, like `perpetuum evaluate`. A learned distance needs the labels y. */
+  /** Evaluates the reconstruction error, like `perpetuum evaluate`. A learned distance needs the labels y. */
   async score<R extends AnyRow>(
     X: Numbers | readonly R[],
     y?: string | LabelList,
@@ -97,7 +97,7 @@ export type Pca = InstanceType<typeof Pca>;
 export const Nmf = patternsOf<NmfFitOptions, FactorModel>(nmf, FactorModel);
 export type Nmf = InstanceType<typeof Nmf>;
 
-/** A dictionary: see docs/reference/factors.md. */
+/** Dictionary learning: see docs/reference/factors.md. */
 export const SparseCoding = patternsOf<SparseCodingFitOptions, FactorModel>(
   sparseCoding,
   FactorModel,

@@ -17,7 +17,7 @@ import { warnOfUnits } from './units.ts';
 
 export type Learner = Defined<Samples, OptionTable>;
 
-/** Models that can also predict numbers have another class for that. @throws ERR_CONFIG for numbers to predict */
+/** @throws ERR_CONFIG if a classifier gets a numeric target, and the model has a `…Regressor` class for that */
 function checkTask({ name, table }: Pick<Learner, 'name' | 'table'>, data: Samples): void {
   if (!('task' in table)) return;
   const words = name.split('-').map((word) => word.charAt(0).toUpperCase() + word.slice(1));
@@ -31,7 +31,7 @@ type Asked = {
   readonly data: Samples;
 };
 
-/** The rows that decide when to stop, where an option names their file. */
+/** Reads the validation rows for early stopping, if the option `validation` names their file. */
 async function validationFor(
   session: Session,
   { coded, groupBy }: Learner,

@@ -1,4 +1,4 @@
-// Fits a model to several targets at once: names of columns of rows as objects, or lists beside rows of numbers.
+// Fits a model to several targets at once. Targets are column names if rows are objects, or lists if rows are numbers.
 import { valueOf, type Row } from '../anywhere/cells.ts';
 import { configError } from '../base/errors.ts';
 import type { Chooser } from '../models/auto/model.ts';
@@ -16,21 +16,21 @@ export type TargetLists = Readonly<Record<string, LabelList>>;
 
 export type FitTargets<Model extends TargetModel> = {
   /**
-   * Learns several columns of the rows. Rows that lack one of them are left out. @throws ERR_CONFIG for a column that
-   * does not exist, or a model that cannot do it
+   * Learns several columns of the rows. Rows that lack one of them are left out.
+   * @throws ERR_CONFIG for a column that does not exist, or a model that does not support several targets
    */
   fitTargets<R extends AnyRow, const T extends string>(
     X: readonly R[],
     targets: readonly ColumnOf<R, T>[],
   ): Promise<TargetsModel<T, Model>>;
-  /** Learns several targets, each given as a list beside rows of numbers. */
+  /** Learns several targets from rows of numbers. Each target is a list with one value per row. */
   fitTargets<const Y extends TargetLists>(
     X: Numbers,
     targets: Y,
   ): Promise<TargetsModel<keyof Y & string, Model>>;
 };
 
-/** The distinct values of each target, by name. @throws ERR_CONFIG unless targets are names, or lists beside numbers */
+/** The distinct values of each target, by name. @throws ERR_CONFIG if `targets` has the wrong form for `X` */
 function distinctIn(
   X: Given['X'],
   targets: readonly string[] | TargetLists,
@@ -53,7 +53,7 @@ function distinctIn(
   return new Map(names.map((name) => [name, new Set<unknown>(cellsOf(name))]));
 }
 
-/** Gives the classes of each target the type that the caller's labels have; a trained model has all classes as texts. */
+/** Restores the caller's label types in each target's classes. A trained model stores all classes as strings. */
 function withLabels(fitted: Fitted, cells: ReturnType<typeof distinctIn>): Fitted {
   type Own = { readonly name: string; readonly facts: Fitted['facts'] };
   const targets = (fitted.facts['targets'] as readonly Own[]).map(({ name, facts }): Own => {

@@ -95,7 +95,7 @@ export function takeOut(
 }
 
 function place({ arena }: JobHost, values: TensorValues, type: Tensor['type']): number {
-  // Kernels read texts 8 bytes at a time, so there must be some room behind them.
+  // Kernels read texts 8 bytes at a time, so the buffer needs 8 bytes of padding.
   const at = arena.allocate(values.byteLength + 8);
   viewOf(arena, at, values.length, type).set(values);
   return at;
@@ -112,8 +112,8 @@ export function putIn(host: JobHost, { model, facts, tensors }: Contents): Train
 }
 
 /**
- * Like putIn, for calls that need few rows of a large model: `lay` copies these rows, and a tensor is copied whole when its
- * place is first read. The caller must not release memory in between.
+ * A lazy putIn, for calls that need few rows of a large model. `lay` copies only these rows. A tensor is copied whole
+ * when its `at` is first read. The caller must not release arena memory while it uses the model.
  */
 export function lendTo(host: JobHost, { model, facts, tensors }: Contents): TrainedModel {
   const lent = tensors.map(({ values, ...tensor }): Tensor => {
@@ -138,7 +138,7 @@ export function lendTo(host: JobHost, { model, facts, tensors }: Contents): Trai
   return { model, facts, tensors: lent };
 }
 
-/** A fitted model, the options of its predictions, other data of a call, and how the model gets into the host. */
+/** Arguments of `onModel`. `put` copies the model into the host: `putIn` (the default) or `lendTo`. */
 type Call<D> = {
   readonly fitted: Fitted;
   readonly options?: FitOptions;
@@ -193,7 +193,7 @@ export function requestFrom(
   };
 }
 
-/** A float tensor of a model; undefined if it has none of this name. */
+/** A model's float tensor of this name, or undefined. */
 export function floatsOf({ tensors }: Fitted, name: string): Float32Array | undefined {
   const tensor = tensors.find((one) => one.name === name);
   if (tensor?.files !== undefined) {

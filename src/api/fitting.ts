@@ -1,4 +1,4 @@
-// Classes that fit models to rows, by what these models return: classes, numbers, or patterns without labels.
+// Factories of the estimator classes that fit rows: classifiers, regressors and unsupervised models.
 import type { Chooser } from '../models/auto/model.ts';
 import { ClassModel } from './class-model.ts';
 import { classOf } from './class-of.ts';
@@ -17,8 +17,8 @@ import type { TargetModel } from './targets-model.ts';
 type Kind<Model> = new (fitted: Fitted, options: FitOptions) => Model;
 
 /**
- * `fit` of a model that learns from labels, which are a list or a column of the rows. The compiler finds the `fit`
- * of a union, such as `Logistic | Lasso`, only while each has one signature with these type parameters.
+ * `fit` of a supervised model. The labels are a list, or the name of a column. TypeScript can call `fit` on a union
+ * such as `Logistic | Lasso` only if every member has a single signature with these same type parameters.
  */
 export type FitLabelled<Labels, Model> = <
   R extends AnyRow,
@@ -29,13 +29,10 @@ export type FitLabelled<Labels, Model> = <
   y: ColumnOf<R, T> | (Y & Labels),
 ) => Promise<Model>;
 
-/** Labels as the rows have them in column T. */
+/** The label type of column T in rows of type R. */
 type LabelIn<R, T> = R extends unknown ? Extract<R[T & keyof R], AnyLabel> : never;
 
-/**
- * Types of predicted labels: the types of the column, where the compiler knows it; numbers and texts for lists beside
- * arrays.
- */
+/** Type of predicted labels: the label column's type if it is known; `Label` for a list of numbers or strings. */
 type Predicted<R, T extends string, Y> = AnyRow extends R
   ? Y extends ArrayLike<Label>
     ? Label
@@ -46,8 +43,9 @@ type Predicted<R, T extends string, Y> = AnyRow extends R
 
 /**
  * Fits a model to n rows and their n labels, or the name of the column to predict. Rows without a label are left
- * out. Its type parameters are those of `FitLabelled`, for unions of models. @throws ERR_CONFIG for invalid shapes
- * or values, ERR_DATA for labels that the model cannot learn, ERR_ABORTED when the signal fires
+ * out. The type parameters match `FitLabelled`, so that `fit` can be called on unions of models.
+ * @throws ERR_CONFIG for invalid shapes or values, ERR_DATA for labels that the model cannot learn, ERR_ABORTED when
+ * the signal fires
  */
 type FitClasses = <R extends AnyRow, const T extends string, Y extends LabelList>(
   X: Numbers | readonly R[],
@@ -57,7 +55,7 @@ type FitClasses = <R extends AnyRow, const T extends string, Y extends LabelList
 /** Options that the class itself selects. */
 type Fixed = { readonly task?: string };
 
-/** A class that learns one column, or several. */
+/** Makes the class of a supervised model, with `fit` for one target and `fitTargets` for several. */
 const labelledBy = <Params extends FitOptions, Fit, Model extends TargetModel>(
   model: Learner | Chooser,
   labels: 'class' | 'number',

@@ -1,4 +1,4 @@
-// The data of a call, rows as objects or numbers, and its way into the memory of a host.
+// Copies the data of a call (rows as objects, or numbers) into the memory of a host.
 //
 //   call     rows ──> text of a table, begun at once ──┐
 //            numbers, labels ──> checked, numbered ────┤
@@ -51,7 +51,7 @@ export type Placed = {
 /** Numbers that are ready to be copied into a host; plain data. */
 type Prepared = {
   readonly X: Numbers;
-  /** Class numbers, or numbers to predict; undefined if unknown. */
+  /** Class indices, or numbers to predict; undefined if unknown. */
   readonly targets: Int32Array | Float32Array | undefined;
   readonly classes: readonly AnyLabel[];
   readonly notes: readonly string[];
@@ -62,7 +62,7 @@ type Prepared = {
   })[];
 };
 
-/** The targets of the rows that have all of them. @throws ERR_CONFIG */
+/** Prepares several targets. Rows that lack any of them are dropped. @throws ERR_CONFIG */
 function prepareTargets(
   matrix: Numbers,
   lists: Readonly<Record<string, Labels>>,
@@ -163,7 +163,7 @@ export async function placeGiven(session: Session, given: Given, how: How): Prom
   return placeNumbers(session, prepareNumbers(given, how), how);
 }
 
-/** @throws ERR_LIMIT for more rows than fits take where this runs */
+/** @throws ERR_LIMIT if the rows exceed this platform's limit for a fit; browsers have one */
 export function checkCount(rows: number): void {
   const { rowsMax = Infinity } = threadsOfProgram;
   if (rows <= rowsMax) return;
@@ -172,9 +172,9 @@ export function checkCount(rows: number): void {
 }
 
 /**
- * Passes data to `body` in a host of the program's threads when its turn comes, as it is at the time of the call.
- * If it has many rows as objects, the first thousands are written as text at once, and the others while the event
- * loop turns.
+ * Queues a job on the program's threads, and passes the data to `body` in the job's host. The data is captured at the
+ * time of the call. The exception is a long list of rows as objects: only the first few thousand are serialised
+ * synchronously, and the rest in later turns of the event loop.
  */
 export async function onGiven<T>(
   { job, options }: { readonly job: 'fit' | 'predict'; readonly options: FitOptions },

@@ -18,7 +18,7 @@ import { threadsOfProgram } from './shared-hosts.ts';
 import { inPrograms } from './spelling.ts';
 import { warnOfUnknown } from './unknown-options.ts';
 
-/** `everySeconds`: default 300. `fresh`: begins anew, even if the folder has a state. */
+/** `everySeconds`: default 300. `fresh`: starts from scratch, even if the folder has a checkpoint. */
 type Checkpoints = {
   readonly directory: string;
   readonly everySeconds?: number;
@@ -46,10 +46,10 @@ export type TrainFilesOptions = {
   readonly outElse?: string;
   /** Directory of a saved model from which training continues. */
   readonly warmStart?: string;
-  /** Folder for the state of the training: after an interruption, the same call continues from there. */
+  /** Folder for checkpoints: after an interruption, the same call continues from there. */
   readonly checkpoint?: string | Checkpoints;
   readonly threads?: number;
-  /** Bytes that data and training take at most: rows that do not fit are read from disk. */
+  /** Memory limit for data and training, in bytes: rows that do not fit are read from disk. */
   readonly memory?: number;
   readonly consistency?: Consistency;
   readonly staleness?: number;
@@ -160,7 +160,7 @@ export async function train(request: TrainFilesOptions): Promise<TrainDone> {
   return withCallbacks(request.signal, (signal, call) => {
     const onEvent = (event: JobEvent) => call(() => request.onEvent?.(spelledEvent(event)));
     return withLog(request.log, { job, hooks: { signal, onEvent } }, async (own, hooks) => {
-      // Shared threads have kernels without assertions.
+      // `check` needs its own threads: the shared ones run kernels that are built without assertions.
       if (request.check === true) {
         await findPackageFiles();
         return trainJob({ ...own, check: true }, hooks);
@@ -179,7 +179,7 @@ export async function train(request: TrainFilesOptions): Promise<TrainDone> {
  *     await convert('boosted', 'boosted.json');     // for XGBoost
  *     await convert('lightgbm.txt', 'taken-over');  // for load('taken-over')
  *
- * @throws ERR_CONFIG, or ERR_DATA for a file that is no such model
+ * @throws ERR_CONFIG, or ERR_DATA for a file that is not a supported model
  */
 export async function convert(from: string, to: string): Promise<void> {
   const { convertJob } = await import('../jobs/convert.ts');

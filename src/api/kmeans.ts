@@ -43,12 +43,12 @@ export class KmeansModel {
     return this.#predictor.predict(X);
   }
 
-  /** Evaluates the clusters. inertia: sum of the squared distances to the centres; meanDistance: mean of these squares. */
+  /** Evaluates the clusters. `inertia` is the sum of squared distances to the centres; `meanDistance` is their mean. */
   async score<R extends AnyRow>(X: Numbers | readonly R[]): Promise<Metrics> {
     return (await this.#predictor.evaluate(X)).metrics;
   }
 
-  /** Describes the clusters: centres in the units of the columns, and numbers of rows: of `X`, or of the training. */
+  /** Describes each cluster: its centre in the columns' units, and its size in `X` or in the training data. */
   explain<R extends AnyRow>(
     X?: Numbers | readonly R[],
     asked: Pick<ExplainOptions, 'show' | 'page'> = {},

@@ -1,4 +1,4 @@
-// Labels in lists beside arrays: finds missing ones, and the classes of the others.
+// Labels that the caller passes as a list: drops rows with a missing label, and finds the classes.
 import { configError } from '../base/errors.ts';
 import { lacksLabel } from '../data/missing.ts';
 import { checkNumbers, rowsOf, takeRows, type Numbers } from './matrix.ts';
@@ -10,7 +10,7 @@ export type AnyLabel = Label | boolean;
 /** Labels of rows. Missing ones are null, undefined, NaN, or a text such as NA. */
 export type Labels = ArrayLike<AnyLabel | null | undefined>;
 
-/** Labels as an argument of a call, where a text would be the name of a column. */
+/** Labels as an argument of a call. `object &` excludes strings, since a string argument names a column. */
 export type LabelList = object & Labels;
 export type NumberList = object & ArrayLike<number | null | undefined>;
 
@@ -26,7 +26,7 @@ type Labelled = {
   readonly notes: readonly string[];
 };
 
-/** @throws ERR_CONFIG if label `i` is no valid class, or no number to predict */
+/** @throws ERR_CONFIG if label `i` is not a valid class or, for regression, not a finite number */
 export function checkLabel(label: unknown, i: number, labels: 'class' | 'number'): void {
   if (labels === 'number') {
     if (Number.isFinite(Math.fround(Number(label)))) return;
@@ -66,7 +66,7 @@ function classesOf(y: Labels): AnyLabel[] {
   return distinct.sort((a, b) => (String(a) < String(b) ? -1 : 1));
 }
 
-/** Classes with the types of the caller's labels, as files and tables have them as texts. */
+/** Converts class names back to the types of the caller's labels. Files and tables store classes as strings. */
 export function typedClasses(
   classes: readonly string[],
   labels: Iterable<unknown>,
@@ -78,11 +78,11 @@ export function typedClasses(
   });
 }
 
-/** The fact that keeps the types of labels in a model; none if all are texts. */
+/** The entry in a model's `facts` that preserves the types of its labels. Empty if all labels are strings. */
 export const labelFacts = (labels: readonly AnyLabel[]) =>
   labels.every((label) => typeof label === 'string') ? {} : { labels };
 
-/** The classes of labels, and the class number of each label. */
+/** The classes of labels, and the class index of each label. */
 export function numberLabels(y: Labels) {
   const classes = classesOf(y);
   const number = new Map<unknown, number>(classes.map((label, index) => [label, index]));

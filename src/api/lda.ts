@@ -81,14 +81,14 @@ export class LdaModel {
     this.#options = predictionOptions(options);
   }
 
-  /** The shares of all topics in each text; they sum up to 1. Unknown words do not count. */
+  /** The shares of all topics in each text; they sum to 1. Unknown words do not count. */
   async transform(texts: readonly string[]): Promise<number[][]> {
     check(texts);
     if (texts.length === 0) return [];
     return this.#on(texts, async (session, trained, own) => {
       const like = corpusFacts(trained.facts);
-      // Texts are refused if none of them has a known word, as if they were of another corpus; here a single text may
-      // have none. So a text with a known word is added; its result is left out below.
+      // The loader takes texts without any known word for the wrong corpus, and refuses them. Here they are valid, so
+      // append a dummy text with a known word. Its result is dropped below.
       const texts = [...own, like.vocabulary[0] ?? ''];
       const data = await placeTexts(session.host, texts, { like, signal: session.signal });
       const found = await lda.predict(session, trained, data, { probabilities: true });
@@ -98,8 +98,8 @@ export class LdaModel {
   }
 
   /**
-   * perplexity: how badly the topics predict the words of texts; coherence: how often the words of a topic are in the
-   * same texts, NPMI from −1 to 1.
+   * Evaluates the topics on texts. `perplexity`: how well they predict the words; lower is better. `coherence`: how
+   * often the words of a topic occur in the same texts, as NPMI from −1 to 1.
    */
   async score(texts: readonly string[]): Promise<Metrics> {
     check(texts);
@@ -123,7 +123,7 @@ export class LdaModel {
   }
 }
 
-/** @throws ERR_CONFIG for values that are no texts, ERR_DATA for texts without words */
+/** @throws ERR_CONFIG for values that are not strings, ERR_DATA for texts without words */
 async function fitLda(fit: LdaFitOptions, texts: readonly string[]): Promise<LdaModel> {
   check(texts);
   const { stopWords, minDocuments, maxShare, minLength, phrases } = fit;

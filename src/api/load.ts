@@ -1,6 +1,6 @@
 // Loads saved models, whether a program or the command line saved them.
 //
-//     const model = await load('churn');                // of classes, or of numbers
+//     const model = await load('churn');                // a classifier or a regressor
 //     const ratings = await load('factors', Mf);        // the class says what it is
 //     const own = await load('ridge', './ridge.mjs');   // or the program
 import type { Ranged } from '../anywhere/row-model.ts';
@@ -25,8 +25,8 @@ const isProgram = (type: unknown): type is ProgramOrModule =>
   typeof type === 'string' || (typeof type === 'object' && type !== null);
 
 /**
- * A model of classes or of numbers, as the folder has it. To the compiler it has the members of both, so that a
- * program which knows its model needs no cast; `instanceof ClassModel` tells them apart.
+ * A classifier or a regressor, whichever the folder holds. The type has the members of both, so a caller who knows
+ * the model needs no cast. `instanceof ClassModel` tells them apart at run time.
  */
 type Predicting = (ClassModel<AnyLabel> | NumberModel) &
   Pick<ClassModel<AnyLabel>, 'classes' | 'predictProbabilities' | 'probabilitiesOf'> & {
@@ -36,11 +36,11 @@ type Predicting = (ClassModel<AnyLabel> | NumberModel) &
     predictOne<R extends OneRow>(row: R, checks: WithInterval): Ranged;
   };
 
-/** Recommendations read the rows of some users: large ones stay in their files. */
+/** Opens a model but leaves large tensors on disk, since a recommendation reads only the rows of a few users. */
 const openByUser: typeof openModel = (directory, arena) =>
   openModel(directory, arena, recommendsByRows);
 
-/** The classes that load models, by the names of these models in their cards. */
+/** The estimator classes, keyed by the model name in model.json. */
 const kinds = new Map(
   Object.entries(estimators).flatMap(([name, type]) => {
     const loading = loadingOf(type);
@@ -51,7 +51,7 @@ const kinds = new Map(
 const kindOf = ({ model, facts }: Fitted) =>
   kinds.get(`${model} ${String(facts['task'])}`) ?? kinds.get(model);
 
-/** A model of several targets: `type` is the class that has fitted them. */
+/** Opens a model of several targets. @throws ERR_CONFIG unless `type` is `TargetsModel` */
 function openTargets(directory: string, fitted: Fitted, type: unknown): TargetsModel {
   if (type !== TargetsModel) {
     const rule = `${directory} holds ${fitted.model} of several targets`;
@@ -64,8 +64,8 @@ function openTargets(directory: string, fitted: Fitted, type: unknown): TargetsM
 type FitterOf<Model> = new () => { fit(...data: never): Promise<Model> };
 
 /**
- * Reads a model that `save` or `perpetuum train --out` wrote. `type`: the class that fits such models. @throws
- * ERR_CHECKPOINT if it is no model, ERR_CONFIG if it is one of another class
+ * Reads a model that `save` or `perpetuum train --out` wrote. `type`: the class that fits such models.
+ * @throws ERR_CHECKPOINT if the directory holds no model, ERR_CONFIG if the model belongs to another class
  */
 export function load(directory: string): Promise<Predicting>;
 export function load<Model extends object>(
@@ -73,11 +73,11 @@ export function load<Model extends object>(
   type: FitterOf<Model>,
 ): Promise<Model>;
 export function load(directory: string, type: typeof TargetsModel): Promise<TargetsModel>;
-/** A model that a program of your own has trained: the program, or its module. */
+/** Reads a model that your own program has trained. Pass the program, or its module. */
 export function load(directory: string, program: ProgramOrModule): Promise<ProgramModel>;
 export async function load(directory: string, type?: unknown): Promise<object> {
   if (isProgram(type)) return loadProgramModel(directory, type);
-  // Missing files of the package get an error of their own, not one about options.
+  // Checked first, so that missing package files are not reported as an error in the options.
   await findPackageFiles();
   const fitted = await loadFitted(directory, type === estimators.Mf ? openByUser : openModel);
   if (fitted.facts['program'] !== undefined) {

@@ -125,7 +125,7 @@ function checkSparse({ columns, rowStart, index, value }: SparseMatrix): void {
   }
 }
 
-/** @throws ERR_CONFIG if it is no matrix of numbers */
+/** @throws ERR_CONFIG if X is not a matrix of numbers */
 export function checkNumbers(X: Numbers): void {
   if (isSparse(X)) return checkSparse(X);
   const columns = columnsOf(X);
@@ -144,7 +144,7 @@ function placeSparse(arena: Arena, X: SparseMatrix) {
   return { storage: 'csr' as const, stride: 0, nonzeros: X.index.length, block };
 }
 
-/** Copies X into the arena. `targets`: numbers of the rows' classes, −1 for none, or as floats the numbers to predict. */
+/** Copies X into the arena. `targets`: class indices (i32, −1 for no label), or the numbers to predict (f32). */
 export function placeMatrix(
   arena: Arena,
   X: Numbers,

@@ -90,8 +90,8 @@ export class MfModel {
   }
 
   /**
-   * Row-major f32. `users` (users × rank), `items` (items × rank), `userBias` and `itemBias` predict ratings; products of
-   * `userChoices` and `itemChoices` rank items, where the ratings are no counts.
+   * Row-major f32. `users` (users × rank), `items` (items × rank), `userBias` and `itemBias` predict ratings.
+   * If the ratings are not counts, products of `userChoices` and `itemChoices` rank the items.
    */
   tensor(
     name: 'users' | 'items' | 'userBias' | 'itemBias' | 'userChoices' | 'itemChoices',
@@ -111,8 +111,8 @@ export class MfModel {
   }
 
   /**
-   * Errors of the predicted ratings. With `exclude`, the ratings that the model was trained on, also how well the
-   * `top` items recommended to each user rank: precision, recall and NDCG, beside those of the most popular items.
+   * Measures the errors of the predicted ratings. Pass the training ratings as `exclude` to get ranking metrics too:
+   * precision, recall and NDCG of each user's `top` recommendations, with the most popular items as a baseline.
    */
   async score(
     ratings: Triples | readonly Rating[],
@@ -137,9 +137,9 @@ export class MfModel {
   }
 
   /**
-   * The items that a user is most likely to choose and to like, in this order, with their predicted ratings. For an
-   * unknown user: the items that most users like. Ratings in place of a user describe the taste of a new one; their items
-   * are left out.
+   * The items that a user is most likely to choose and to like, best first, with their predicted ratings. An unknown
+   * user gets the items that most users like. For a new user, pass their ratings instead of an id. The rated items are
+   * left out.
    */
   async recommend(
     user: Id | readonly ItemRating[],

@@ -1,4 +1,4 @@
-// A fitted model that predicts numbers: many rows on threads, or one row at once. Linear models have coefficients.
+// A fitted regressor. It predicts many rows on threads, or one synchronously. Linear models have coefficients.
 import type { Ranged } from '../anywhere/row-model.ts';
 import { configError } from '../base/errors.ts';
 import type { NumberReport } from '../judging/report.ts';
@@ -75,7 +75,7 @@ export class NumberModel {
   }
 
   /**
-   * The predicted numbers; with `interval: true` each with the ends of the interval that the model was trained with.
+   * The predicted numbers. With `interval: true`, each comes with the bounds of its prediction interval.
    * @throws ERR_CONFIG when X lacks columns, or the model has no interval.
    */
   predict<R extends AnyRow>(X: Numbers | readonly R[], checks: WithInterval): Promise<Ranged[]>;
@@ -89,8 +89,8 @@ export class NumberModel {
   }
 
   /**
-   * The predicted number of one row, at once and in the caller's thread. A model of images also takes the bytes,
-   * the path or the URL of a file, and returns a promise.
+   * The predicted number of one row, computed synchronously in the caller's thread. An image model also takes the
+   * bytes, path or URL of a file, and then returns a promise.
    */
   predictOne<R extends OneRow>(row: R, checks: WithInterval): Ranged;
   predictOne<R extends OneRow>(row: R, checks?: RowChecks): Answer<R, number>;
@@ -110,15 +110,15 @@ export class NumberModel {
     return this.predict(X, { ...checks, interval: true });
   }
 
-  /** The predicted number of one row with the ends of its interval, at once and in the caller's thread. */
+  /** The predicted number of one row with the ends of its interval, computed synchronously in the caller's thread. */
   intervalOf<R extends OneRow>(row: R, checks: RowChecks = {}): Ranged {
     return this.predictOne(row, { ...checks, interval: true });
   }
 
   /**
    * Evaluates the model on rows with known numbers: rmse and r2. For rows as objects, the numbers are in the column
-   * that was predicted, or in `y`. Rows without one are left out. A ranking is evaluated by ndcg, on rows with the
-   * column of their groups.
+   * that was predicted, or in `y`. Rows without one are left out. A ranking model is evaluated by ndcg, and needs
+   * the group column in the rows.
    */
   async score<R extends AnyRow>(X: Numbers | readonly R[], y?: NumberList): Promise<Metrics> {
     return (await this.#predictor.evaluate(X, y)).metrics;
@@ -132,8 +132,8 @@ export class NumberModel {
   }
 
   /**
-   * Explains the effect of each column on the number. With rows whose numbers are known, also how much the error
-   * grows without each column. Neural networks and neighbours need rows. @throws ERR_CONFIG without them
+   * Explains the effect of each column on the prediction. With labelled rows, it also reports how much the error
+   * grows without each column. @throws ERR_CONFIG if `X` is missing for a neural network or nearest neighbours
    */
   explain<R extends AnyRow>(
     X?: Numbers | readonly R[],

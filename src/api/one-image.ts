@@ -29,7 +29,7 @@ export function isImageFile(given: unknown, { facts }: Fitted): given is ImageFi
   return isNamed || isUpload || (given instanceof Uint8Array && isImage(given));
 }
 
-/** Name of bytes in messages. */
+/** How messages refer to an image that has no file name. */
 const NAMELESS = 'the image';
 const DATA_URL = /^data:[^,]*?(;base64)?,/i;
 
@@ -60,7 +60,7 @@ async function bytesOf(file: ImageFile): Promise<Uint8Array> {
   });
 }
 
-/** Passes an image to `body` as a data set of one row. @throws ERR_DATA if it is no image */
+/** Passes an image to `body` as a data set of one row. @throws ERR_DATA if the file is not an image */
 export async function onImage<T>(
   place: { readonly fitted: Fitted; readonly options: FitOptions },
   file: ImageFile,

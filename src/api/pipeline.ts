@@ -1,4 +1,4 @@
-// A step before a model: it transforms the data that the model learns from.
+// Chains a preprocessing step and a model: the model learns from the step's output.
 //
 //     const model = await pipeline(new Lda({ topics: 20 }), new Logistic()).fit(texts, labels);
 //     await model.predict(['another text']);

@@ -1,4 +1,4 @@
-// Classes that fit models to predict a column, of classes or of numbers.
+// The estimator classes that predict a column: classifiers and regressors.
 //
 //     const model = await new Logistic({ lambda: 1e-3, l1Ratio: 1 }).fit(people, 'churned');   // rows as objects
 //     const line = await new Lasso({ lambda: 0.1 }).fit(X, y);              // rows of numbers, or sparse; y: a list
@@ -37,7 +37,7 @@ export type NeighboursFitOptions = Options<typeof neighbours>;
 export type DnnFitOptions = Options<typeof dnn>;
 export type CnnFitOptions = Options<typeof cnn>;
 
-/** Tries models of classes that suit the data and keeps the best: see docs/reference/commands.md. */
+/** Tries classifiers that suit the data and keeps the best: see docs/reference/commands.md. */
 export const Auto = classifierOf<AutoFitOptions>(auto);
 export type Auto = InstanceType<typeof Auto>;
 
@@ -80,11 +80,11 @@ export type RandomForest = InstanceType<typeof RandomForest>;
 export const RandomForestRegressor = regressorOf<ForestFitOptions>(randomForest);
 export type RandomForestRegressor = InstanceType<typeof RandomForestRegressor>;
 
-/** Trees that correct each other, for classes: see docs/reference/trees.md. */
+/** Gradient-boosted trees for classification: see docs/reference/trees.md. */
 export const Boosting = classifierOf<BoostingFitOptions>(boosting);
 export type Boosting = InstanceType<typeof Boosting>;
 
-/** Trees that correct each other, for numbers. */
+/** Gradient-boosted trees for regression. */
 export const BoostingRegressor = regressorOf<BoostingFitOptions>(boosting);
 export type BoostingRegressor = InstanceType<typeof BoostingRegressor>;
 
@@ -92,26 +92,26 @@ export type BoostingRegressor = InstanceType<typeof BoostingRegressor>;
 export const BoostingRanker = regressorOf<BoostingFitOptions>(boosting, { task: 'ranking' });
 export type BoostingRanker = InstanceType<typeof BoostingRanker>;
 
-/** Votes of the rows that are most alike: see docs/reference/neighbours.md. */
+/** k-nearest-neighbours classification: see docs/reference/neighbours.md. */
 export const Neighbours = classifierOf<NeighboursFitOptions>(neighbours);
 export type Neighbours = InstanceType<typeof Neighbours>;
 
-/** The mean of the rows that are most alike. */
+/** k-nearest-neighbours regression: the mean target of the most similar rows. */
 export const NeighboursRegressor = regressorOf<NeighboursFitOptions>(neighbours);
 export type NeighboursRegressor = InstanceType<typeof NeighboursRegressor>;
 
-/** A neural network for classes: see docs/reference/nets.md. */
+/** A neural network for classification: see docs/reference/nets.md. */
 export const Dnn = classifierOf<DnnFitOptions>(dnn);
 export type Dnn = InstanceType<typeof Dnn>;
 
-/** A neural network for numbers. */
+/** A neural network for regression. */
 export const DnnRegressor = regressorOf<DnnFitOptions>(dnn);
 export type DnnRegressor = InstanceType<typeof DnnRegressor>;
 
-/** A neural network for classes of images, whose rows are pixels: see docs/reference/nets.md. */
+/** A convolutional network that classifies images, given as rows of pixels: see docs/reference/nets.md. */
 export const Cnn = classifierOf<CnnFitOptions>(cnn);
 export type Cnn = InstanceType<typeof Cnn>;
 
-/** A neural network for numbers of images, whose rows are pixels. */
+/** A convolutional network that predicts a number from an image, given as a row of pixels. */
 export const CnnRegressor = regressorOf<CnnFitOptions>(cnn);
 export type CnnRegressor = InstanceType<typeof CnnRegressor>;

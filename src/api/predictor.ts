@@ -1,5 +1,5 @@
-// A trained model of rows: the common part of all classes of fitted models. Many rows are predicted on threads, one
-// in the caller's thread, as services do for each request.
+// The shared core of the fitted models that take rows. Batches are predicted on worker threads. A single row, as in a
+// service's request, is predicted in the caller's thread.
 import { allModels } from '../anywhere/all-models.ts';
 import { isNumbers, type Row } from '../anywhere/cells.ts';
 import { openModel, type Ranged, type RowModel } from '../anywhere/row-model.ts';
@@ -33,7 +33,7 @@ type Kind<P> = {
 /** Remedy in the error of a model that was trained without `interval`. */
 export const withoutInterval = 'the model must have been trained with interval, such as 90';
 
-/** A model that predicts dates as `predict` does: as numbers, the days since 1970. */
+/** Makes a model of dates predict days since 1970 instead of text, so that `predictOne` matches `predict`. */
 function inDays(fitted: Fitted): Fitted {
   if (!predictsDates(fitted.facts)) return fitted;
   const schema: Schema = { ...(fitted.facts['schema'] as Schema), label: null };
@@ -42,7 +42,7 @@ function inDays(fitted: Fitted): Fitted {
 
 export class Predictor<P> {
   readonly fitted: Fitted;
-  /** The model for single rows, and their strict check: both are made at the first row, not before. */
+  /** The single-row model and its `strict` check. Both are created on first use. */
   #one: RowModel | undefined;
   #check: ReturnType<typeof checkOf>;
   readonly #kind: Kind<P>;
@@ -58,12 +58,12 @@ export class Predictor<P> {
     this.#model = fitted.code as Model<Samples>;
   }
 
-  /** Names of the columns that weights are for: `age`, `city=Paris`. Empty for a model of numbers. */
+  /** Names of the columns that weights are for: `age`, `city=Paris`. Empty if trained on rows of numbers. */
   get columns(): readonly string[] {
     return this.fitted.facts['columnNames'] as readonly string[];
   }
 
-  /** Number of a column that weights are for. @throws ERR_CONFIG for an unknown column */
+  /** Index of a name in `columns`. @throws ERR_CONFIG for an unknown column */
   placeOf(column: string): number {
     const place = this.columns.indexOf(column);
     if (place >= 0) return place;
@@ -71,8 +71,8 @@ export class Predictor<P> {
   }
 
   /**
-   * Weights of the columns; empty for models that are not linear. Neighbours, and support vector machines with a
-   * kernel, have weights of rows.
+   * Weights of the columns; empty for models that are not linear. Nearest neighbours and kernel SVMs also have a
+   * tensor `weights`, but with weights of training rows.
    */
   get weights(): Float32Array {
     const { facts } = this.fitted;
@@ -80,7 +80,7 @@ export class Predictor<P> {
     return isLinear ? this.floats('weights') : new Float32Array(0);
   }
 
-  /** A tensor of the model; empty when it has none of this name. */
+  /** The model's float tensor of this name, or an empty array. */
   floats(name: string): Float32Array {
     return floatsOf(this.fitted, name) ?? new Float32Array(0);
   }
@@ -120,7 +120,7 @@ export class Predictor<P> {
     });
   }
 
-  /** The model for single rows, in the caller's thread, after the checks of this one. */
+  /** Applies `checks` to the row, and returns the model that predicts single rows in the caller's thread. */
   oneFor(row: object, checks: RowChecks): RowModel {
     this.#one ??= openModel(inDays(this.fitted), allModels);
     if (checks.strict === true && typeof row === 'object' && row !== null && !isNumbers(row)) {
@@ -141,7 +141,7 @@ export class Predictor<P> {
     return this.#model.factors ?? '';
   }
 
-  /** The rows that codes stand for. @throws ERR_CONFIG if they have other numbers than the model's codes */
+  /** Reconstructs rows from codes. @throws ERR_CONFIG if the codes have the wrong length, or cannot be inverted */
   async restore(codes: Numbers): Promise<P[]> {
     if (isEmpty(codes)) return [];
     const { fitted } = this;

@@ -26,7 +26,7 @@ export type Target = string | ArrayLike<AnyLabel>;
 export type Given = {
   readonly data: ProgramData;
   readonly target?: Target | undefined;
-  /** Predictions are compared with the labels: rows that have none are left out. */
+  /** True if predictions are compared with the labels. Rows without a label are then left out. */
   readonly compared?: boolean;
 };
 

@@ -1,5 +1,5 @@
-// Ratings of callers, from parallel arrays or objects, and their way into the memory of a host. Small integers are their
-// own numbers of users and items; texts, and integers with large gaps, are numbered in order of appearance.
+// Copies the caller's ratings, parallel arrays or objects, into the memory of a host. Small integer ids are used
+// directly as row indices. String ids, and integers with large gaps, are numbered in order of appearance.
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
 import type { Ratings } from '../data/dataset.ts';
@@ -26,10 +26,10 @@ export type Rating = Pair & { readonly rating: number };
 /** Ratings, or pairs without ratings. */
 export type Ratable = Triples | readonly Rating[] | Pairs | readonly Pair[];
 
-/** Integers up to this limit are their own row numbers in `tensor`: existing programs rely on it. */
+/** Integer ids below this limit are used directly as row indices in `tensor`. Existing programs rely on it. */
 const ownRowsMax = 4_194_304;
 
-/** The distinct ids on one side of all ratings. `side`: users or items, for messages. */
+/** The distinct user ids or item ids of all ratings. `side` says which, for messages. */
 export function idsOf(ids: ArrayLike<Id>, side: string): Ids {
   let highest = 0;
   for (let k = 0; k < ids.length; k++) {
@@ -48,7 +48,7 @@ export function idsOf(ids: ArrayLike<Id>, side: string): Ids {
   return numbered([...known.values()]);
 }
 
-/** Rows of ids, −1 for unknown ones. @throws ERR_CONFIG for a value that cannot be an id */
+/** Maps ids to row indices, −1 for unknown ids. @throws ERR_CONFIG for a value that cannot be an id */
 export function rowsOf(ids: ArrayLike<Id>, known: Ids, side: string): Int32Array {
   const rows = new Int32Array(ids.length);
   for (let k = 0; k < rows.length; k++) {

@@ -1,4 +1,4 @@
-// The rows that a model takes, for services: as a JSON Schema, and cells that the training data did not have.
+// Input validation for services: a JSON Schema of a model's rows, and a check for cells unlike the training data.
 import { cellOf, isNumbers, isUnknown, type Row } from '../anywhere/cells.ts';
 import { openRows } from '../anywhere/rows.ts';
 import { configError } from '../base/errors.ts';
@@ -28,7 +28,7 @@ type Facts = {
   readonly seen?: Seen;
 };
 
-/** @throws ERR_CONFIG for an object that is no model of rows */
+/** @throws ERR_CONFIG if the object is not a fitted model that takes rows */
 function factsOf(model: object): Facts {
   const facts = contentsOf(model)?.facts;
   if (facts !== undefined && typeof facts['features'] === 'number') return facts as Facts;
@@ -70,8 +70,8 @@ function cellSchema(feature: FeatureColumn): JsonSchema {
 }
 
 /**
- * The rows that a model takes, as a JSON Schema: for validators, and for OpenAPI 3.1. Columns without names give a list
- * of numbers.
+ * The rows that a model takes, as a JSON Schema: for validators, and for OpenAPI 3.1. If the columns have no
+ * names, a row is a list of numbers.
  *
  *     app.post('/predict', { schema: { body: jsonSchemaOf(model) } }, …)
  */
@@ -100,7 +100,7 @@ export function jsonSchemaOf(model: object): JsonSchema {
   };
 }
 
-/** Limits are saved with 7 digits. */
+/** Relative tolerance, since a column's minimum and maximum are saved with 7 digits. */
 const rounding = 1e-6;
 
 function isBeyond({ least, most }: Seen, column: number, x: number): boolean {
@@ -110,9 +110,9 @@ function isBeyond({ least, most }: Seen, column: number, x: number): boolean {
 }
 
 /**
- * Columns of a row whose cells the training data did not have: numbers and dates beyond its least and largest, texts that
- * are neither, and unknown categories. Missing cells do not count. Where such cells become frequent, the world has changed, and the
- * model may be wrong.
+ * Names the columns in which a row is unlike the training data: numbers and dates that are out of range or cannot be
+ * parsed, and unknown categories. Missing cells do not count. If such cells become frequent, the data has drifted, and
+ * the model may be wrong.
  */
 export function unusualCells(model: object, row: object): readonly string[] {
   const { features, schema, seen } = factsOf(model);

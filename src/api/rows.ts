@@ -9,18 +9,18 @@ import { rowsOf, type Matrix, type Numbers } from './matrix.ts';
 import { inTermsOfRows, readTable, type TableText } from './table-text.ts';
 import type { LoadedSamples, SamplesFacts, SamplesOptions } from '../data/load/sample-options.ts';
 
-/** Any object with a field for each column, also one of an interface type. A list is a row of numbers. */
+/** Any object with a field for each column, including interface types. Not an array: that is a row of numbers. */
 export type AnyRow = object & { readonly [Symbol.iterator]?: never };
 
 /**
- * Data for `fit` without labels. It has no type parameter, so that unions with models that need labels have a
- * common `fit`; with `Row`, an object literal in the call may have any columns.
+ * Data for `fit` without labels. It has no type parameter, so that `fit` can be called on a union with supervised
+ * models. `Row` is included so that an object literal in the call may have any columns.
  */
 export type AnyData = Numbers | readonly (AnyRow | Row)[];
 
 type FieldOf<R> = R extends unknown ? keyof R : never;
 
-/** The name of a column of R, or of a record's member, as `size.width`; any text if the compiler does not know names. */
+/** A column name of R, or a nested one such as `size.width`. Any string if the name is not known at compile time. */
 export type ColumnOf<R, T extends string> = string extends T
   ? T
   : T & (FieldOf<R> | `${FieldOf<R> & string}.${string}`);
@@ -31,7 +31,7 @@ export function isRows(data: Numbers | readonly AnyRow[]): data is readonly AnyR
   return typeof first === 'object' && first !== null && !isNumbers(first);
 }
 
-/** Checks data from JavaScript or a request, which no compiler checks. @throws ERR_CONFIG unless it is a list of rows */
+/** Run-time check for untyped data, from JavaScript or a request. @throws ERR_CONFIG unless it is a list of rows */
 export function checkData(data: unknown): void {
   if (Array.isArray(data)) {
     const [first] = data as readonly unknown[];
@@ -42,13 +42,13 @@ export function checkData(data: unknown): void {
   throw configError('the data must be a list of rows', data);
 }
 
-/** True if there are no rows. @throws ERR_CONFIG if it is no list of rows */
+/** True if there are no rows. @throws ERR_CONFIG if X is not a list of rows */
 export function isEmpty(X: Numbers | readonly object[]): boolean {
   checkData(X);
   return Array.isArray(X) ? X.length === 0 : rowsOf(X as Numbers) === 0;
 }
 
-/** Checks an argument that the compiler has not checked. @throws ERR_CONFIG if `fit` gets nothing to predict */
+/** Run-time check for callers without types. @throws ERR_CONFIG if `fit` gets nothing to predict */
 export function checkTarget(y: unknown): void {
   if (typeof y === 'string' || (typeof y === 'object' && y !== null)) return;
   const rule = 'the second argument must be what to predict, the name of a column or the labels';

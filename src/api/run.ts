@@ -1,4 +1,4 @@
-// Runs programs of the caller's own on its data.
+// Runs a user-defined program on the caller's data.
 //
 //     const model = await run(program, { data: rows, target: 'price' });        // in this thread
 //     const model = await run('./ridge.mjs', { data: rows, target: 'price' });  // on all cores
@@ -41,12 +41,12 @@ export type RunOptions = FitOptions & {
   readonly from?: ProgramModel;
 };
 
-/** A program, or the place of its module: a path, or a URL such as `new URL('ridge.mjs', import.meta.url)`. */
+/** A program, or the location of its module: a path, or a URL such as `new URL('ridge.mjs', import.meta.url)`. */
 export type ProgramOrModule = AnyProgram | string | URL;
 
 type Runnable = {
   readonly model: Model<never>;
-  /** The program is an object: its functions cannot be sent to threads. */
+  /** True if the program is an object. It runs in the caller's thread, since functions cannot be sent to others. */
   readonly here: boolean;
 };
 
@@ -86,7 +86,7 @@ function onProgram<D, T>(
   );
 }
 
-/** A trained program of the caller's own. It is plain data. */
+/** The model that a user-defined program has trained. It is plain data. */
 export class ProgramModel {
   readonly summary: FitSummary;
   /** Tables by name, each a list of its rows. */
@@ -120,7 +120,7 @@ export class ProgramModel {
     });
   }
 
-  /** Evaluates it on labelled rows: rmse and r2, or accuracy. */
+  /** Evaluates the model on labelled rows: rmse and r2, or accuracy. */
   score(data: ProgramData, target?: Target): Promise<Metrics> {
     return this.#on({ data, target, compared: true }, (session, trained, placed) =>
       this.#runnable.model.evaluate(session, trained, placed),

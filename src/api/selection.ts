@@ -1,4 +1,4 @@
-// Selects options: fits models to a part of the data, and evaluates them on the rest.
+// Model selection: cross-validation and grid search.
 //
 //     const scores = await crossValidate(new Logistic({ lambda: 1e-3 }), rows, 'churned');
 //     const found = await gridSearch(new Logistic(), { lambda: [1e-4, 1e-3, 1e-2] }, rows, 'churned');
@@ -24,11 +24,11 @@ export type Estimator<Params, Fitted extends Evaluated> = {
 type Evaluated = { score(X: never, y: never): Promise<Metrics> };
 
 export type FoldOptions = {
-  /** Parts of the data, each evaluated by a model of the others; default 5. */
+  /** Number of folds; default 5. Each fold is evaluated by a model trained on the others. */
   readonly folds?: number;
   /**
-   * Groups of rows that belong together, such as those of a patient, which stay in one part: the column with the
-   * name of the group, or a list of these names.
+   * Keeps the rows of a group, such as one patient's, in the same fold. Either the name of the column with each row's
+   * group, or a list with each row's group.
    */
   readonly group?: string | ArrayLike<string | number>;
   /** Trains on the past and evaluates on the future: the column with the time of each row, or a list of these times. */
@@ -38,13 +38,13 @@ export type FoldOptions = {
 };
 
 export type GridOptions = FoldOptions & {
-  /** The deciding metric; by default accuracy, r2, inertia or loss, whichever there is. */
+  /** The metric to optimise. The default is accuracy, r2, inertia or loss, whichever the model reports. */
   readonly by?: string;
 };
 
 const countOf = (X: Data) => (isRows(X) ? X.length : rowsOf(X));
 
-/** Labels decide how rows are divided; rows without labels are told apart by their numbers. */
+/** The labels that guide the split into folds. Unlabelled data gets its row indices instead. */
 function labelsOf(X: Data, y: Target | undefined): readonly unknown[] {
   if (typeof y === 'string' && isRows(X)) return X.map((row) => valueOf(row as Row, y));
   return typeof y === 'object' ? valuesFor(X, y, 'y') : [...Array(countOf(X)).keys()];
@@ -98,7 +98,7 @@ function without(row: Row, column: string): Row {
   ) as Row;
 }
 
-/** Removes the column with groups, which says nothing about other groups, unless the model orders rows within them. */
+/** Drops the group column, which cannot generalise to unseen groups. Keeps it if the model ranks within its groups. */
 function withoutGroup(X: Data, { group }: FoldOptions, params: { readonly group?: unknown }): Data {
   if (typeof group !== 'string' || params.group === group || !isRows(X)) return X;
   return X.map((row) => without(row as Row, group));

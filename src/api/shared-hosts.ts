@@ -1,5 +1,5 @@
-// The threads that a program's fits and predictions share. They take turns: each has a host for itself while it
-// runs, and an idle host is kept for a while, for the next job.
+// The threads that a program's fits and predictions share. Jobs queue for cores, and each running job has a host
+// to itself. An idle host is kept for a while, so that the next job can reuse it.
 import { limits } from '../base/limits.ts';
 import { findPackageFiles } from '../base/package-files.ts';
 import { usableCores } from '../base/cores.ts';
@@ -19,10 +19,10 @@ type Wanted = {
 };
 
 export type SharedHosts = {
-  /** Most rows that a fit takes; absent without a limit. */
+  /** Maximum number of rows for a fit. Absent if there is no limit. */
   readonly rowsMax?: number;
   /**
-   * Runs `body` when its turn comes: before this returns, if no other job is ahead. Its host is emptied afterwards.
+   * Runs `body` when its turn comes, synchronously if no other job is ahead. Its host is emptied afterwards.
    * @throws ERR_ABORTED when `signal` fires before that; ERR_CONFIG for an invalid number of threads
    */
   use<T>(wanted: Wanted, signal: AbortSignal, body: (host: JobHost) => Promise<T>): Promise<T>;
@@ -30,7 +30,7 @@ export type SharedHosts = {
   close(): Promise<void>;
 };
 
-/** A host as jobs get it: a job that closes it gives it back to the others. */
+/** Wraps a host for one job. `close` does nothing, so that later jobs can reuse the host. */
 function lend(host: Host): JobHost {
   const { arena, kernels, module, threads, loaders, world } = host;
   return {
@@ -50,8 +50,8 @@ function lend(host: Host): JobHost {
 }
 
 /**
- * `cores`: threads that all fits may use at once, and as many again for predictions. `idleMs`: time that an idle host
- * is kept; it does not keep the process alive. `unusedBytes`: see planLayout.
+ * `cores`: thread budget of all fits together; predictions have a second one of equal size. `idleMs`: how long an
+ * idle host is kept; it does not keep the process alive. `unusedBytes`: see planLayout.
  */
 export function shareHosts({
   cores,
@@ -86,7 +86,7 @@ export function shareHosts({
   const giveBack = async (host: Host, { ownProgram = false }: Wanted): Promise<void> => {
     if (ownProgram || !host.rest()) return host.close();
     idle.set(host, setTimeout(() => void end(host), idleMs).unref());
-    // Jobs of several kinds may alternate: each finds its host, unless there are too many.
+    // Keep several idle hosts, since jobs with different settings may alternate. Close the oldest above 2 × cores.
     let all = 0;
     for (const one of [...idle.keys()].reverse()) {
       all += one.threads;

@@ -1,10 +1,10 @@
-// Runs long loops in the caller's thread in slices, between which the event loop turns.
+// Runs long loops in the caller's thread in slices, and yields to the event loop between them.
 import { unhurried } from '../supervisor/unhurried.ts';
 
-/** Steps after which the time is checked. */
+/** Number of steps between two checks of the elapsed time. */
 const STEPS = 16;
 
-/** Calls `step` with 0 … count − 1, for the `first` ones before it returns. Returns undefined if these were all. */
+/** Calls `step` with 0 … count − 1. The `first` calls are synchronous. Returns undefined if no others remain. */
 export function inSlices(
   count: number,
   first: number,

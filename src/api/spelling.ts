@@ -6,7 +6,7 @@ import { camelCase } from '../models/contract/options.ts';
 import { runOptions } from '../models/contract/run-options.ts';
 import { catalogue } from '../models/catalogue.ts';
 
-/** Names in the library that differ from those of the command line. */
+/** Options that have a different name in the library, keyed by their command-line name. */
 const places: Readonly<Record<string, string>> = {
   class: 'label',
   'min-df': 'minDocuments',
@@ -47,7 +47,7 @@ function spelled(no: string | undefined, name: string, value: string | undefined
   return choicesOf(name).has(value) ? `${own}: '${value}'` : own + behind;
 }
 
-/** Converts the options in a text to their names in programs. Commands stay unchanged. */
+/** Converts the options in a text to their library names. Quoted `perpetuum …` commands stay unchanged. */
 export function inPrograms(text: string): string {
   if (!text.includes('--')) return text;
   return text

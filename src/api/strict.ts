@@ -15,7 +15,7 @@ export type RowChecks = {
 
 type Check = (row: Row, place: string) => void;
 
-/** True for a text that a column of numbers or dates cannot read, and that is no mark of a missing cell. */
+/** True if a string in a number or date column cannot be parsed, and is not a marker for missing values. */
 export function isUnreadable(column: NumberColumn, schema: Schema, cell: Cell): boolean {
   if (typeof cell !== 'string') return false;
   const text = cell.trim();

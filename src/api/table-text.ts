@@ -1,5 +1,5 @@
-// Writes rows of a program as the text of a table, in memory that all threads share: only the readers of files
-// interpret columns and texts.
+// Serialises a program's rows as CSV in shared memory. The file readers then parse it, so that only they interpret
+// columns and cells.
 import { cellOf, isRecord, valueOf, type Row } from '../anywhere/cells.ts';
 import { assert } from '../base/assert.ts';
 import { configError } from '../base/errors.ts';
@@ -11,7 +11,7 @@ import type { JobHost } from '../supervisor/host.ts';
 import { inSlices } from './slices.ts';
 import { reworded } from './spelling.ts';
 
-/** Cells that are written before a call returns: this takes a few milliseconds. */
+/** Number of cells written synchronously, before a call returns. They take a few milliseconds. */
 const FIRST_CELLS = 1 << 14;
 /** Length of text that is encoded at a time. */
 const PIECE_CHARACTERS = 1 << 16;
@@ -38,7 +38,7 @@ export type TableText = {
   readonly labels: ReadonlySet<Cell>;
 };
 
-/** @throws ERR_CONFIG if it is no row */
+/** @throws ERR_CONFIG unless `row` is an object other than an array */
 function checkRow(row: unknown, place: string): void {
   if (typeof row === 'object' && row !== null && !Array.isArray(row)) return;
   throw configError(`${place} must be an object, as the first one is`, row);
@@ -71,7 +71,7 @@ async function joined(pieces: readonly Uint8Array[]): Promise<SharedArrayBuffer>
   return shared;
 }
 
-/** Writes lines of CSV, after one with names. */
+/** A CSV writer that begins with the header line. */
 function createWriter(columns: readonly string[], decimalOf: Table['decimalOf'] = () => '.') {
   const decimals = columns.map(decimalOf);
   const encoder = new TextEncoder();
@@ -101,7 +101,7 @@ function targetOf({ beside, target }: Table, names: ReadonlySet<string>): string
 }
 
 /**
- * Writes rows as CSV: the first ones before this returns, the others in slices between which the event loop turns.
+ * Writes rows as CSV: the first ones synchronously, the rest in slices that yield to the event loop.
  * @throws ERR_CONFIG for invalid rows or cells, or an invalid column to predict
  */
 export async function writeTable(table: Table): Promise<TableText> {
@@ -116,7 +116,7 @@ export async function writeTable(table: Table): Promise<TableText> {
     checkRow(row, `rows[${i}]`);
     for (const name of columnsIn(row)) names.add(name);
   });
-  // Without slices to wait for, it returns synchronously: the caller may change its rows after the call.
+  // Await only if needed: small tables must be copied synchronously, since the caller may change its rows afterwards.
   if (seen !== undefined) await seen;
   const target = targetOf(table, names);
   if (target !== undefined) names.add(target);
@@ -130,7 +130,7 @@ export async function writeTable(table: Table): Promise<TableText> {
     check?.(row, place);
     const cells = columns.map((name, column) => {
       if (column === at && beside !== undefined) return beside.cells[i];
-      // This column exists for rows with null in place of the record. The record's members are columns of their own.
+      // A nested object is written as separate columns. Its own column exists only because another row has null there.
       return isRecord(valueOf(row, name)) ? null : cellOf(row, name, place);
     });
     if (at >= 0) labels.add(cells[at]);
@@ -140,7 +140,7 @@ export async function writeTable(table: Table): Promise<TableText> {
   return { text: await writer.finish(), target, labels };
 }
 
-/** Name of the text in messages of readers. */
+/** File name of the CSV text in the readers' messages. */
 const NAME = 'rows';
 
 /** Converts messages about lines of the text to messages about the caller's rows. */

@@ -61,7 +61,7 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
     }) as TargetsSaid<Name, Model>[];
   }
 
-  /** The predictions for one row, at once and in the caller's thread. */
+  /** The predictions for one row, computed synchronously in the caller's thread. */
   predictOne<R extends AnyRow>(
     row: R | ArrayLike<number>,
     checks: RowChecks = {},
@@ -73,7 +73,7 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
     return Object.fromEntries(said) as TargetsSaid<Name, Model>;
   }
 
-  /** Evaluates each target on rows that have it as a column, or in `y`, by its name. */
+  /** Evaluates each target. Its true values are a column of the rows, or the list under its name in `y`. */
   async score<R extends AnyRow>(
     X: Numbers | readonly R[],
     y?: Readonly<Record<Name, LabelList>>,

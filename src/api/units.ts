@@ -1,14 +1,14 @@
-// Warns of columns whose numbers have very different sizes, if the model's result depends on these sizes and the
-// program has not set `standardize` or `lambda`. The command line scales columns instead; the library does not,
+// Warns if columns have very different scales, the model is sensitive to scale, and the caller has set neither
+// `standardize` nor `lambda`. The command line scales columns instead; the library does not,
 // because existing programs rely on unscaled results.
 import type { Samples } from '../data/dataset.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { OptionTable } from '../models/contract/options.ts';
 import { columnOf, takeSamples } from '../models/subset.ts';
 
-/** Number of rows from which the sizes of a column's numbers are estimated. */
+/** Number of rows sampled to estimate a column's scale. */
 const rowsMax = 1000;
-/** Least ratio of standard deviations at which one column hides another. */
+/** Ratio of standard deviations from which one column dominates another. */
 const ratioMin = 100;
 const told = new Set<string>();
 
@@ -32,7 +32,7 @@ function spreadsOf(arena: Arena, data: Samples) {
   return spreads.filter(({ spread }) => spread > 0).sort((a, b) => a.spread - b.spread);
 }
 
-/** Warns once for each model. `given`: the options of the program. */
+/** Warns once for each model. `given`: the options that the caller has set. */
 export function warnOfUnits(
   { name, table }: { readonly name: string; readonly table: OptionTable },
   given: object,

@@ -1,4 +1,4 @@
-// Warns about unknown options. They are no errors, because existing programs must keep running.
+// Warns about unknown options. They are not errors, because existing programs must keep running.
 import { nearest } from '../base/suggest.ts';
 import type { OptionTable } from '../models/contract/options.ts';
 import type { FitOptions } from './estimator.ts';
@@ -24,7 +24,7 @@ const shared: Readonly<Record<keyof FitOptions, true>> = {
   onMessage: true,
 };
 
-/** Names of other libraries for the same option, in small letters. The first one that a model has is suggested. */
+/** Maps other libraries' option names, in lower case, to ours. The first of ours that the model has is suggested. */
 const elsewhere: Readonly<Record<string, readonly string[]>> = {
   alpha: ['lambda'],
   batchsize: ['batchSize'],
@@ -70,7 +70,7 @@ export function optionNames({ table, more = [] }: Known): readonly string[] {
   return [...Object.keys(table), ...Object.keys(shared), ...more];
 }
 
-/** Warns once about each name, by a warning of Node. */
+/** Warns once per model and unknown name. */
 export function warnOfUnknown(model: string, known: readonly string[], options: object): void {
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined || known.includes(name) || told.has(`${model} ${name}`)) continue;

@@ -1,5 +1,5 @@
-// Limits that Linux control groups set for this process, as containers, services and batch systems use them. The
-// cores and the memory that the system reports are those of the machine, even if a container may use only a part.
+// The cgroup limits of this process on Linux, as set by containers, services and batch systems. They are needed because
+// the OS reports the whole machine's cores and memory, even if a container may use only a part.
 import { readFileSync } from 'node:fs';
 import { attempt } from './attempt.ts';
 
@@ -17,7 +17,7 @@ export const readSystem: Read = (path) => attempt(() => readFileSync(path, 'utf8
 
 export const groupsRoot = '/sys/fs/cgroup';
 
-/** Folders of a group and of its parents: each has limits. A container may see the last of them alone. */
+/** Folders of a cgroup and its ancestors, since each can set limits. A container may see only the root. */
 export function foldersOf(root: string, group: string): readonly string[] {
   const names = group.split('/').filter((name) => name !== '' && name !== '..');
   return names
@@ -31,7 +31,7 @@ function limitIn(text: string | undefined): number {
   return limit > 0 ? limit : Infinity;
 }
 
-/** Reads both versions of control groups: a machine may have some limits in each. */
+/** Reads both cgroup v1 and v2: a machine may have some limits in each. */
 export function allowanceOf(read: Read): Allowance {
   let [cores, bytes] = [Infinity, Infinity];
   const groups = read('/proc/self/cgroup') ?? '';

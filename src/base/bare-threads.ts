@@ -1,5 +1,5 @@
-// Threads that run only Perpetuum's code. By default a thread takes over Node's options of its process: under tsx,
-// or any other loader, each would load that first, which takes longer than most jobs.
+// Threads that run only Perpetuum's code. By default a thread inherits the Node options of its process. Under tsx or
+// any other loader, each thread would then start the loader first, which takes longer than most jobs.
 import type { WorkerOptions } from 'node:worker_threads';
 
 /** Options for readable stacks and for profiles. */
@@ -8,7 +8,7 @@ const useful = /^--(enable-source-maps|(cpu|heap)-prof(-[a-z]+=.*)?)$/;
 /** Options of such a thread. It gets no environment, since NODE_OPTIONS may name a loader, too. */
 export function bareThread(): WorkerOptions {
   const { execArgv, permission } = process as NodeJS.Process & { readonly permission?: unknown };
-  // The permission model is one of these options: without them a thread may do anything.
+  // Under Node's permission model the options must be inherited: without them the thread would be unrestricted.
   if (permission !== undefined) return {};
   return { execArgv: execArgv.filter((option) => useful.test(option)), env: {} };
 }

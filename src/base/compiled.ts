@@ -1,8 +1,8 @@
-// Loads a program, functions around CommonJS that build/parts.mjs has written, with the code that V8 compiled from
-// it last time: compiling takes longer than a small job. Parts that the program imports later are loaded when it
-// asks for them. A copy of the compiled code lies beside each file. Its name tells the text, the V8 version and the
-// kind of process, since V8 rejects copies that were made with other options. There are no copies where the folder
-// cannot be written, or is deleted after the run.
+// Loads the bundled program with V8's code cache, because compiling takes longer than a small job. build/parts.mjs
+// writes the bundle as CommonJS wrapped in functions. Dynamically imported parts are loaded on demand.
+//
+// Each file has its cache beside it. The cache's name includes the source hash, the V8 version and the kind of process,
+// since V8 rejects a cache made with other flags. No cache is written in a read-only or temporary folder.
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
@@ -11,7 +11,7 @@ import { SystemError } from './errors.ts';
 
 type Compiled<Exports> = {
   readonly exports: Exports;
-  /** Writes the copies, with all functions that have run since. Call it when there is time. */
+  /** Writes the code caches, including all functions that have run since loading. Call it when idle. */
   readonly keep: () => void;
 };
 
@@ -26,23 +26,20 @@ type Load = (
 /** Exports of a file. */
 type Parts = {
   readonly parts: Readonly<Record<string, () => object>>;
-  /** The file of each part that has no file of its own name. Only the first file of a program has this list. */
+  /** Maps a part to the file that contains it, where their names differ. Only the entry file has this map. */
   readonly places?: Readonly<Record<string, string>>;
 };
 
-/** A folder that a host gets over ssh: see src/launcher/remote/bootstrap.ts. */
+/** Matches the temporary folder that a host gets over ssh: see src/launcher/remote/bootstrap.ts. */
 const passing = /[\\/]perpetuum-host-[^\\/]+[\\/]build[\\/]dist[\\/]/;
 
 /** The name of a part contains the hash of its text. */
 const isPart = (name: string) => name.startsWith('./part.');
 
-/** Node has loaded these by itself. */
+/** Modules that Node has already loaded at startup. */
 const loadedByNode = /^node:(fs|path|url|events|buffer)$/;
 
-/**
- * `require` for the bundled code. Most of Node's modules load at their first use: few runs need them, and some are
- * slow.
- */
+/** `require` for the bundled code. It loads most Node modules lazily: few runs need them, and some are slow to load. */
 const atFirstUse = (require: NodeJS.Require) => (name: string) => {
   if (!name.startsWith('node:') || loadedByNode.test(name)) return require(name) as object;
   const module = () => require(name) as typeof import('node:assert');
@@ -64,7 +61,7 @@ function textAt(path: string): string {
   }
 }
 
-/** `hash`: of the file's text; V8 itself compares only its length. `by`: the kind of process that runs it. */
+/** `hash`: hash of the source, since V8 itself checks only its length. `by`: the kind of process that runs it. */
 export function loadCompiled<Exports>(file: URL, hash: string, by = 'job'): Compiled<Exports> {
   const require = createRequire(file);
   const required = atFirstUse(require);
@@ -104,7 +101,7 @@ export function loadCompiled<Exports>(file: URL, hash: string, by = 'job'): Comp
           writeFileSync(own, script.createCachedData());
           renameSync(own, copy);
         } catch {
-          // Without the copy, the next start takes as long as this one.
+          // Without the cache, the next start takes as long as this one.
         }
       }
     },

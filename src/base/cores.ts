@@ -1,4 +1,4 @@
-// The cores that are worth a thread. A bulk-synchronous run waits for its slowest thread in every clock, so slow
+// Counts the cores that are worth using. A bulk-synchronous run waits for its slowest thread in every clock, so slow
 // cores beside fast ones can cost more than they add.
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
@@ -53,7 +53,7 @@ function ask(): number | undefined {
 
 let known: { readonly count: number | undefined } | undefined;
 
-/** Cores that this process may keep busy: a container may have less time than the machine has cores. */
+/** Cores that this process may keep busy. A container's CPU quota may be lower than the machine's core count. */
 export function usableCores(): number {
   return Math.min(availableParallelism(), Math.max(1, Math.ceil(ownAllowance().cores)));
 }

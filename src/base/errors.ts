@@ -1,5 +1,5 @@
-// Errors that users can meet, their codes, and the exit codes of the command line. Bugs are assertions, and not to
-// converge is a result: neither belongs here.
+// Errors that users can meet, their codes, and the exit codes of the command line. Bugs are assertions, and failure
+// to converge is a result: neither belongs here.
 
 /** All codes: src/cli/arguments/error-meanings.ts explains them. */
 export type ErrorCode =
@@ -40,9 +40,9 @@ export function exitCodeOf(code: ErrorCode): number {
 
 /** Facts about an error for programs, besides its code. */
 type Remedy = {
-  /** Processes of this machine that together have the memory that one of them lacks. */
+  /** If one process has too little memory: the number of processes on this machine that the job would fit into. */
   readonly hosts?: number | undefined;
-  /** Bytes that a host would have had in use, if its memory had not been full. */
+  /** If a host ran out of memory: the bytes that would be in use had the allocation succeeded. */
   readonly wantedBytes?: number | undefined;
 };
 
@@ -72,11 +72,11 @@ function isErrorCode(code: unknown): code is ErrorCode {
   return typeof code === 'string' && Object.hasOwn(exitCodes, code);
 }
 
-/** Most fields of an object and characters of a text in a message. */
+/** A message shows at most this many fields of an object, and this many characters of a string. */
 const FIELDS_SHOWN = 5;
 const TEXT_SHOWN = 100;
 
-/** A value as messages show it: `{ status: 404 }`, `[ 1, 2 ]`. The value may be any object, so no function is called. */
+/** A value as messages show it: `{ status: 404 }`, `[ 1, 2 ]`. It may be any object, so `toString` is not called. */
 function shown(value: unknown, isInside = false): string {
   if (typeof value === 'string') return `'${value.slice(0, TEXT_SHOWN)}'`;
   if (typeof value === 'function') return 'a function';

@@ -30,7 +30,7 @@ function isShare(name: string): boolean {
   return /(accuracy|precision|recall|errorrate|error-rate)$/i.test(name);
 }
 
-/** Name of a metric in texts. The field `meanDistance` has the mean of squared distances, as in the first release. */
+/** Display name of a metric. `meanDistance` is a mean of squared distances; the field keeps its released name. */
 export const metricLabel = (name: string): string =>
   name === 'meanDistance' ? 'meanSquaredDistance' : name;
 
@@ -54,7 +54,7 @@ export function valuesText(values: Readonly<Record<string, number>>): string {
 /** Number of visible letters. */
 export const widthOf = (text: string) => [...text].length;
 
-/** Lines with aligned columns: numbers to the right, texts to the left, which are the first column by default. */
+/** Lines with aligned columns. Columns in `left` (by default the first) are left-aligned, the others right-aligned. */
 export function alignedLines(
   rows: readonly (readonly string[])[],
   left: ReadonlySet<number> = new Set([0]),

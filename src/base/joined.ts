@@ -1,4 +1,4 @@
-// Arrays of numbers, one behind the other.
+// Concatenates typed arrays.
 
 export function joined<T extends Uint8Array | Int32Array | Float32Array | Float64Array>(
   parts: readonly T[],

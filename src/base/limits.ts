@@ -10,15 +10,15 @@ export const limits = {
   /** Memory that a host process takes without data, and that each of its workers adds. */
   processBytes: 96 * MiB,
   threadBytes: 16 * MiB,
-  /** Text whose rows are counted before it is read: they may not fit into memory. */
+  /** File size from which rows are counted before they are loaded, because they may not fit into memory. */
   measuredBytes: 256 * MiB,
-  /** A file of a saved model: a larger model has several. */
+  /** Maximum size of one file of a saved model. A larger model is split into several. */
   partBytes: 1024 * MiB,
-  /** Spread state of a run: more is saved by the hosts that have it, in files of its own. */
+  /** If the state that is spread over the hosts is larger than this, each host saves its part in separate files. */
   filedStateBytes: 64 * MiB,
   /** Tables of a saved program up to this size are read into memory; rows of larger ones are read when they are used. */
   residentBytes: 64 * MiB,
-  /** Approximate bytes of other hosts' model rows that a host has at a time, while it learns its own rows from them. */
+  /** Approximate bytes of other hosts' model rows that a host holds at a time, while it updates its own rows. */
   nearBytes: 64 * MiB,
   /** Partitions of a data-parallel run. */
   partitionsMax: 1000,
@@ -29,14 +29,14 @@ export const limits = {
   /** Time limits of the whole report, which takes some minutes, and of one of its runs, which takes seconds. */
   reportMs: 1_200_000,
   reportRunMs: 240_000,
-  /** Reads are counted by their lag in clocks; larger lags count as this one. */
+  /** Largest lag, in clocks, in the histogram of reads. Larger lags are clamped to it. */
   lagsMax: 65_536,
   /** Copies of a simulated run's model that are kept for its evaluation, and their bytes. */
   observationsMax: 40,
   observationBytes: 256 * MiB,
-  /** Shortest time between two events of a schedule. */
+  /** Minimum interval between two `schedule` events. */
   scheduleEventMs: 100,
-  /** Most variables in an event of a schedule, picked ones and rejected ones each. */
+  /** Maximum numbers of picked and of rejected variables that a `schedule` event lists. */
   schedulePickedShown: 64,
   scheduleRejectedShown: 16,
   /** Tables of one run. */
@@ -45,7 +45,7 @@ export const limits = {
   prefetchesMax: 16,
   /** Bytes of the description of a table that is created during a run. */
   createdTableBytes: 2048,
-  /** A kernel module inside the card of a saved network. */
+  /** Maximum size of a user's kernel module, which is stored in the model.json of a saved network. */
   ownKernelsBytes: 256 * KiB,
   /** Bytes of one wasm32 memory: the most a host process can address. */
   memoryBytes: 4096 * MiB,
@@ -53,19 +53,19 @@ export const limits = {
   chunkBytes: 1 * MiB,
   /** Directory of a zip file; the directory of a million files is about as large. */
   zipDirectoryBytes: 128 * MiB,
-  /** Most bytes of a file inside a workbook that is read whole: the list of its texts, or a description of its sheets. */
+  /** Maximum size of the parts of a workbook that are read whole: its shared strings, and its list of sheets. */
   workbookTextBytes: 512 * MiB,
-  /** Size that any compressed file may unpack to, and the factor of its own size beyond that. */
+  /** A compressed file may unpack to `unpackedBytes`, or to `unpackedRatio` times its size if that is more. */
   unpackedBytes: 512 * MiB,
   unpackedRatio: 200,
-  /** An array in an archive of NumPy. */
+  /** Maximum size of an array in a NumPy archive. */
   arrayBytes: 1024 * MiB,
   /** Depth of nested objects and lists in a record of JSON or a column of Parquet. */
   nestingMax: 64,
-  /** Time that a pipe may take to be opened at its other end, and then for each piece of data. */
+  /** Timeouts of a pipe: for its other end to be opened, and then for each chunk of data. */
   pipeOpenMs: 3_000,
   pipeSilenceMs: 60_000,
-  /** Part of a file at an address that one request asks for, and parts that are fetched ahead of their use. */
+  /** Size of one range request for a remote file, and the number of such parts that are prefetched. */
   remotePartBytes: 4 * MiB,
   remotePartsAhead: 6,
   /** Connections to a server, and redirects of a request. */
@@ -74,14 +74,14 @@ export const limits = {
   /** Silence after which a connection counts as broken. */
   remoteSilenceMs: 30_000,
   /**
-   * First and longest pause before a request is repeated. A request is given up if fewer than `remoteProgressBytes`
+   * Initial and maximum backoff before a request is retried. A request is given up if fewer than `remoteProgressBytes`
    * have arrived within `remotePatienceMs`.
    */
   remotePauseMinMs: 200,
   remotePauseMaxMs: 10_000,
   remotePatienceMs: 60_000,
   remoteProgressBytes: 64 * KiB,
-  /** Bytes of a refusal that are searched for its reason. */
+  /** Bytes of an error response's body that are searched for the reason. */
   remoteRefusalBytes: 16 * KiB,
   /** Images of a data set, pixels of an image, and its longer side. */
   imagesMax: 1_000_000,
@@ -89,38 +89,38 @@ export const limits = {
   imageSideMax: 65_535,
   /** Longest line of a text file. */
   lineBytesMax: 8 * MiB,
-  /** Private scratch of a thread that reads files, while it does: text and parsed output. */
+  /** Private scratch memory of a thread while it reads files. It holds text and parsed output. */
   scratchBytes: 40 * MiB,
   /**
-   * Private memory of a thread in a run, reserved at its first use: for its program, unless that declares another
-   * size, and as much again for rows that are merged, packed or unpacked.
+   * Private scratch memory of a thread in a run, reserved on first use. The program gets this much, unless it declares
+   * another size. A second buffer of this size is for rows that are merged, packed or unpacked.
    */
   runScratchBytes: 20 * MiB,
-  /** Messages of one direction of a shared-memory mailbox. */
+  /** Size of the ring buffer for one direction of a shared-memory mailbox. */
   ringBytes: 128 * KiB,
   /** Largest single message in a mailbox. */
   messageBytesMax: 32 * KiB,
-  /** Sections of the table lock that are recorded of a host's run; unused pages take no memory. */
+  /** Size of a host's record of a run, which logs its turns at the table lock. Unused pages take no memory. */
   recordBytes: 64 * MiB,
   /** Size at which payloads of table rows are cut; a row of a sparse table is never cut. */
   wireBytes: 1 * MiB,
   /** Largest payload of table rows: one row of a sparse table with all its entries. */
   wireBytesMax: 4 * MiB,
-  /** Rows of a model that are put together, and collected from all hosts, at a time while it is saved. */
+  /** Batch size for saving a model: this many bytes of rows are gathered from all hosts at a time. */
   savedBytes: 4 * MiB,
   /** Columns of a table with a reducer: its rows are sent whole. */
   reducedColumnsMax: 65_536,
   /**
-   * A model is evaluated on held-back rows if there are at least `triedRowsMin`; without being asked to, only on
-   * data that is small enough and trained quickly. With fewer rows than `crossedRows`, each row is held back once.
+   * Held-out evaluation needs at least `triedRowsMin` rows. It runs by default only if the data has at most
+   * `triedCellsMax` cells and trains within `triedMs`. Below `crossedRows` rows, cross-validation is used.
    */
   triedRowsMin: 20,
   triedCellsMax: 10_000_000,
   triedMs: 30_000,
   crossedRows: 1_000,
   /**
-   * Rows and cells that are used to explain a model by its predictions, columns that are looked at, and the time
-   * for it. If it runs out, the result says how many columns were explained.
+   * Limits for explaining a model by its predictions: rows, cells, columns and time. If the time runs out, the result
+   * says how many columns were explained.
    */
   explainedRowsMax: 4_000,
   explainedCellsMax: 2_000_000,
@@ -134,7 +134,7 @@ export const limits = {
   labelBytesMax: 256,
   /** Most occurrences of a word in a document: every f32 up to it is an exact integer. */
   countMax: 16_777_216,
-  /** Entries `document word count` of one document, if documents are read into a file. */
+  /** Maximum `document word count` entries of one document, if the corpus is kept on disk. */
   documentEntriesMax: 2_097_152,
   /** Distinct words of texts, before rare ones are left out. */
   wordsMax: 2_097_152,
@@ -152,17 +152,17 @@ export const limits = {
   stopGraceMs: 100,
   /** Time from a stop request until the host process exits with its job unfinished. */
   hostExitMs: 150,
-  /** The same SIGTERM or SIGHUP within this time of the first is no second request. */
+  /** A SIGTERM or SIGHUP that repeats within this time counts as the same request. */
   signalEchoMs: 1_000,
   /** Pieces of output, 64 kB each, that may wait for a slow reader. Then the job waits, too. */
   outputPiecesMax: 32,
   /** Time from a stop request until the guardian kills the host process. */
   killGraceMs: 1_500,
-  /** Time for a further run of a job that was asked to end: then it ends after its pass. */
+  /** If a job is asked to end before it has a model, its next run gets this long, and then ends after its pass. */
   lastRunMs: 10_000,
   /** Time that a training has after its deadline to finish its pass and save its model. */
   lastPassMs: 30_000,
-  /** Pause before a model that could not be written is written again. */
+  /** Delay before a failed save of a model is retried. */
   saveAgainMs: 2_000,
   /** Time that a run has for its metrics, after it was asked to end and has saved its model. */
   lastScoresMs: 10_000,
@@ -177,37 +177,37 @@ export const limits = {
   slowJobBytes: 64 * 1024,
   /** `smallJobBytes` for jobs that need few passes over the rows. */
   quickJobBytes: 8 * 1024 * 1024,
-  /** Total size of files up to which requested workers take turns in one thread: threads would only wait for each other. */
+  /** Up to this total file size, the requested workers share one thread: threads would only wait for each other. */
   turnsBytes: 1024,
   smallJobFiles: 32,
   /** Time that idle threads of the library are kept for the next fit or prediction. */
   idleThreadsMs: 10_000,
-  /** Interval of the sign of life that a host process sends to its guardian or launcher. */
+  /** Interval of the heartbeat that a host process sends to its guardian or launcher. */
   aliveMs: 1_000,
   /** Interval at which the lock on a model's folder is renewed, and the silence after which its owner counts as dead. */
   lockBeatMs: 1_000,
   lockSilenceMs: 5_000,
   /** Time that `save` waits for another run that saves in the same folder: a save takes seconds, a training longer. */
   saveWaitMs: 60_000,
-  /** Runs that have ended and are still listed, bytes of the record of a run, and waiting workers in it. */
+  /** Limits of `perpetuum status`: ended runs that stay listed, bytes of a run's record, waiting workers in it. */
   endedRunsListed: 20,
   runRecordBytes: 64 * KiB,
   waitsListed: 20,
   /** Interval at which a watched host reports its state. */
   statusMs: 250,
-  /** Lines of one kind and host that are all logged. Later lines are logged once per 1/1000 of the time so far. */
+  /** The first 1,000 lines of each kind and host are all logged. Later ones are 1/1000 of the elapsed time apart. */
   logLinesDense: 1_000,
   /** Characters of messages and program output in the log of a run. */
   logTextMax: 16 * MiB,
-  /** Connections to the page of a run, and the time that one may take to send its request, or leave data unread. */
+  /** Maximum connections to a run's dashboard, and the timeout for sending a request or for leaving data unread. */
   pageConnectionsMax: 32,
   pageRequestMs: 5_000,
   /** Interval at which the connections to a page are checked for these limits. */
   pageCheckMs: 500,
-  /** Interval of news to the page, and its pause before it reconnects. */
+  /** Interval between updates of the dashboard, and the page's delay before it reconnects. */
   pageBeatMs: 250,
   pageRetryMs: 1_000,
-  /** Data of a run that is kept for pages opened late, and that a page may leave unread. */
+  /** Size of the backlog kept for dashboards that are opened late, and the maximum that one may leave unread. */
   pageBacklogBytes: 4 * MiB,
   pagePendingBytes: 8 * MiB,
   /** Time that pages have at the end of a run to get its last lines. */
@@ -216,20 +216,20 @@ export const limits = {
   hostSilenceMs: 30_000,
   /** Hosts of one run. */
   hostsMax: 256,
-  /** Time in which other reports of lost hosts are collected before the cause of the end is decided. */
+  /** Time to wait for further reports of lost hosts, before deciding what caused a run to end. */
   causeGraceMs: 1_000,
-  /** Restarts of a launch with checkpoints that names no number. */
+  /** Default number of restarts for a launch with checkpoints. */
   restartsDefault: 3,
   /** Time that a host waits for all others to join. */
   joinTimeoutMs: 60_000,
   /** Longest single futex wait: the delay until a stop request is noticed. */
   gateWaitMs: 20,
-  /** Shorter steps are left to one worker; longer ones are worth another worker for each `workerStepNs`. */
+  /** Steps shorter than `sharedStepNs` run on one worker. Longer ones get a worker for each `workerStepNs`. */
   sharedStepNs: 3_000_000,
   workerStepNs: 400_000,
-  /** Time that more workers must save in a run of short steps, as each has to start and to compile the run's code. */
+  /** In a run of short steps, extra workers are used only if they save this much: each must start and compile code. */
   workerStartNs: 1_000_000_000,
-  /** Number of checks, some 30 µs, that a thread with a core of its own makes before it waits on a futex. */
+  /** Spin iterations (about 30 µs in total) before a thread with a core of its own waits on a futex. */
   gateSpins: 20_000,
   /** Header of one frame between hosts, MessagePack. */
   frameHeaderBytesMax: 32 * KiB,
@@ -241,7 +241,7 @@ export const limits = {
   sendSoftBytes: 16 * MiB,
   /** A send queue never grows longer than this: offering more is a bug of the sender. */
   sendHardBytes: 256 * MiB,
-  /** Interval at which an idle session shows that it is alive. */
+  /** Heartbeat interval of an idle session. */
   heartbeatMs: 1_000,
   /** A connection that was silent for this long is replaced: it may be half open. */
   silenceMs: 5_000,
@@ -250,7 +250,7 @@ export const limits = {
   /** A peer is lost when its port was closed for `refusedMs`. Hosts that wait for a peer check the port every `knockMs`. */
   refusedMs: 1_000,
   knockMs: 250,
-  /** First and longest pause before a broken connection is tried again; it doubles in between. */
+  /** Initial and maximum backoff before reconnecting. It doubles with each attempt. */
   reconnectMinMs: 20,
   reconnectMaxMs: 1_000,
   /** On links that lose frames, a packet is sent again if it was not acknowledged for this long. */
@@ -261,7 +261,7 @@ export const limits = {
   handshakeMs: 5_000,
   /** Connections that have not authenticated yet; one more replaces the oldest. */
   handshakesMax: 64,
-  /** Time in which a host that leaves the others must have ended. */
+  /** Time that a host's mailbox has to shut down when the host leaves a run. Then it is terminated. */
   leaveMs: 6_000,
   /** `leaveMs` after a failure. It is short: hosts that do not hear of the failure will soon miss this one. */
   leaveFailedMs: 500,
@@ -281,16 +281,16 @@ export const limits = {
    * once, and every other thread after this much work.
    */
   profileWorthMs: 3_000,
-  /** First interval at which samples are combined: starting anew takes some 50 ms. */
+  /** Initial interval at which samples are collected and the profiler restarts. A restart takes about 50 ms. */
   profileChapterMs: 60_000,
   /** Time that threads have to assemble their profiles. */
   profileAnswerMs: 5_000,
-  /** Consecutive stacks in the samples of one thread, and distinct ones. */
+  /** Limits of one thread's profile: runs of consecutive equal stacks, and distinct stacks. */
   profileRunsMax: 65_536,
   profileNodesMax: 65_536,
   /** Data of a kernel up to this size is in cache: a core has about as much of its own. */
   cacheBytes: 1 * MiB,
-  /** A program's own kernels that a live view tells apart. */
+  /** Number of a program's own kernels that the live view times separately. */
   ownKernelSlots: 256,
   /** Time limit for timing a kernel; at all sizes it takes a second or two. */
   kernelTimesMs: 120_000,
@@ -322,7 +322,7 @@ assert(limits.hostExitMs < limits.killGraceMs, 'the guardian waits for its host'
 const frameBytesMax = limits.framePayloadBytesMax + limits.frameHeaderBytesMax + KiB;
 assert(limits.windowBytes >= frameBytesMax, 'the window takes the largest frame');
 assert(limits.sendHardBytes >= limits.sendSoftBytes + frameBytesMax, 'who asked for room may send');
-// Several heartbeats fit into the silence of a connection, and several connections into that of a peer.
+// A connection's timeout spans several heartbeats, and a peer's timeout spans several connection timeouts.
 assert(limits.heartbeatMs * 3 <= limits.silenceMs, 'one late heartbeat breaks no connection');
 assert(limits.silenceMs * 2 < limits.peerTimeoutMs, 'a half-open connection costs no peer');
 assert(limits.reconnectMaxMs + limits.handshakeMs < limits.peerTimeoutMs, 'there is a second try');

@@ -1,6 +1,6 @@
-// Files that the code reads or runs by name: kernels, and the entry points of threads. They lie at fixed places
-// beside it. Bundlers that take the library into a program leave them behind, but follow imports: then a module
-// with copies of them (embedded.js) is loaded.
+// Files that the code reads or runs by name: kernels, and the entry points of threads. They are at fixed paths
+// relative to the code. A bundler that inlines the library does not copy these files, but it does follow imports. So
+// the fallback is a module with copies of them, embedded.js.
 import { existsSync, readFileSync } from 'node:fs';
 import { brotliDecompressSync } from 'node:zlib';
 import { SystemError } from './errors.ts';
@@ -9,7 +9,7 @@ type Embedded = typeof import('./embedded.js');
 
 let embedded: Embedded | undefined;
 
-/** Undefined where a bundler made CommonJS, which has no import.meta. */
+/** URL of a file beside this code. Undefined if it is missing, or in a CommonJS bundle, which has no import.meta. */
 function beside(path: string): URL | undefined {
   const here = import.meta.url as string | undefined;
   const url = here === undefined ? undefined : new URL(path, here);
@@ -23,7 +23,7 @@ function missing(path: string, cause?: unknown): SystemError {
   return new SystemError('ERR_CONFIG', `${rule}\n${remedy}: ${how}`, { cause });
 }
 
-/** Finds the package's files; undefined if they lie beside this code. @throws ERR_CONFIG if a bundler left them out */
+/** Loads embedded.js if the files are not on disk; else returns undefined. @throws ERR_CONFIG if both are missing */
 export function findPackageFiles(): Promise<void> | undefined {
   if (embedded !== undefined || beside('./worker-actor.cjs') !== undefined) return undefined;
   return import('./embedded.js').then(
@@ -50,7 +50,7 @@ export function hasPackageFile(path: string): boolean {
   return (beside(path) ?? packed(path)) !== undefined || embedded?.has(path) === true;
 }
 
-/** The contents of a file by its path from the code. @throws ERR_CONFIG when it is missing. */
+/** The contents of a file by its path relative to the code. @throws ERR_CONFIG when it is missing. */
 export function readPackageFile(path: string): Buffer {
   const url = beside(path);
   if (url !== undefined) return readFileSync(url);

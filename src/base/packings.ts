@@ -1,11 +1,11 @@
-// Formats whose content may be many times as large as the file, which does not say how large. Files are recognised and
-// measured by their first bytes, as characters 0 to 255.
+// Magic bytes of packed formats, written as Latin-1 strings. Such a file may unpack to many times its size, and does
+// not state that size up front.
 
 /** Compressed formats, for files of any kind. */
 const compressed = {
   bzip2: [...'123456789'].flatMap((level) => [`BZh${level}1AY&SY`, `BZh${level}\x17rE8P`]),
   xz: ['\xfd7zXZ\0'],
-  // Frames without data may come first.
+  // A zstd file may begin with a skippable frame.
   zstd: ['\x28\xb5\x2f\xfd', ...[...'PQRSTUVWXYZ[\\]^_'].map((first) => `${first}\x2a\x4d\x18`)],
 };
 

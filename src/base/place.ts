@@ -9,7 +9,7 @@ export type ClusterPlace = {
   readonly hostsHere: number;
   /**
    * Address at which rank 0 listens. Port 0 lets rank 0 take any free one; it reports that in a `listening` event
-   * before the others are told their places.
+   * before the other hosts get their `ClusterPlace`.
    */
   readonly rankZero: { readonly host: string; readonly port: number };
   /** Address that this host's listener binds. */
@@ -24,14 +24,13 @@ export type ClusterPlace = {
   readonly joinTimeoutMs: number;
 };
 
-/** True if this name means the machine that uses it. */
 export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || /^127(\.\d{1,3}){3}$/.test(host);
 }
 
 /**
- * Address to bind for the host `own`: one of the loopback if rank 0 is there, so that no other machine can connect;
- * else all of its addresses, since it does not know which one others use.
+ * The address that host `own` listens on. If rank 0 is on loopback, so is this host, and no other machine can connect.
+ * Otherwise it binds all interfaces, since it does not know which one the others use.
  */
 export function bindAddress(rankZeroHost: string, own: string): string {
   if (!isLoopback(rankZeroHost)) return rankZeroHost.includes(':') ? '::' : '0.0.0.0';

@@ -1,4 +1,4 @@
-// A folder that no other user can open, in the system's folder for temporary files.
+// A folder that no other user can open, in the system's temporary directory.
 import { lstatSync, mkdirSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';

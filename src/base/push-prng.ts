@@ -1,4 +1,4 @@
-// Random numbers of pushes, apart from prng.ts, which browsers load: limits.ts is larger than all of prng.ts.
+// Random numbers for pushes. Kept out of prng.ts, which browsers load, because limits.ts would double its size or more.
 import { limits } from './limits.ts';
 import { createPrng, type Prng } from './prng.ts';
 

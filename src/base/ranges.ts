@@ -2,7 +2,7 @@
 // table rows over hosts. One rule, so that all agree.
 import { assert } from './assert.ts';
 
-/** From `first` up to, but without, `last`. */
+/** The half-open range [first, last). */
 export type Range = { readonly first: number; readonly last: number };
 
 /** Part `part` of `parts` of the range 0 … count. */

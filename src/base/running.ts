@@ -1,10 +1,10 @@
-// Tells if a process runs.
+// Checks whether a process is running.
 import { readFileSync } from 'node:fs';
 import { attempt } from './attempt.ts';
 
 /**
- * Fields of a process from the third on, as Linux has them; undefined on other systems. The second is the program's name,
- * in parentheses, and may have anything in it.
+ * The fields of /proc/PID/stat from the third on; undefined except on Linux. The second field is skipped by its last
+ * parenthesis, since it is the program's name and may contain anything.
  */
 export const statOf = (pid: number): readonly string[] | undefined =>
   attempt(() => {
@@ -12,7 +12,7 @@ export const statOf = (pid: number): readonly string[] | undefined =>
     return text.slice(text.lastIndexOf(')') + 2).split(' ');
   });
 
-/** True if a process runs. Ended processes do not, but are listed until their parent takes notice, if it ever does. */
+/** True if a process exists and is not a zombie. A zombie stays listed until its parent reaps it, maybe for ever. */
 export function isRunning(pid: number): boolean {
   try {
     process.kill(pid, 0);

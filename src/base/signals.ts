@@ -2,7 +2,7 @@
 export const stopSignals = { SIGHUP: 1, SIGINT: 2, SIGTERM: 15 } as const;
 export type StopSignal = keyof typeof stopSignals;
 
-/** Signals of batch systems before a time limit. Without a listener SIGUSR1 opens Node's debugger, SIGUSR2 ends Node. */
+/** Batch systems send these before a time limit. Unhandled, SIGUSR1 opens Node's debugger and SIGUSR2 ends Node. */
 export const warningSignals = ['SIGUSR1', 'SIGUSR2'] as const;
 export type WarningSignal = (typeof warningSignals)[number];
 

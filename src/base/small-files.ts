@@ -1,16 +1,16 @@
-// Measures files, to tell jobs that end before a process or a thread would have started.
+// Measures input files, to detect jobs so small that they finish faster than a process or a thread starts.
 import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { limits } from './limits.ts';
 import { isGzip, packingOf } from './packings.ts';
 
 /**
- * Least unpacked size assumed for a gzip file, as a multiple of its packed size: the file may have several parts, and
- * states the size of the last part only.
+ * Minimum compression ratio assumed for a gzip file. The file may have several members, and its trailer gives the size
+ * of the last member only.
  */
 const gzipRatio = 3;
 
-/** Bytes of a file when it is unpacked; Infinity if it does not say. */
+/** Unpacked size of a file; Infinity if the format does not state it. */
 function plainBytes(path: string, size: number): number {
   const file = openSync(path, 'r');
   try {
@@ -25,7 +25,7 @@ function plainBytes(path: string, size: number): number {
   }
 }
 
-/** The file itself, or the files of a folder: at most one more than a small job has. */
+/** The file itself, or the files of a folder, cut off just above the limit for a small job. */
 function filesOf(path: string): readonly string[] {
   if (!statSync(path).isDirectory()) return [path];
   return readdirSync(path)
@@ -34,8 +34,8 @@ function filesOf(path: string): readonly string[] {
 }
 
 /**
- * Total bytes of a few files, and of folders of such, when they are unpacked. Infinity if there are more, if one does not
- * say its size, or if one cannot be read.
+ * Total unpacked size of files, including the files in folders. Infinity if there are more than `smallJobFiles`, or if
+ * a file's size is unknown or cannot be read.
  */
 export function bytesToRead(paths: readonly string[]): number {
   try {

@@ -1,4 +1,4 @@
-/** Shares of scores that are logarithms, up to a common constant. */
+/** Converts logits to probabilities. */
 export function softmax(scores: readonly number[]): number[] {
   const most = Math.max(...scores);
   const weights = scores.map((score) => Math.exp(score - most));

@@ -1,6 +1,6 @@
 // "Did you mean": the known word nearest to a mistyped one.
 
-/** Edits (insert, delete, replace, swap of neighbours) that turn `a` into `b`. */
+/** Edit distance from `a` to `b`: insertions, deletions, replacements, and swaps of adjacent letters. */
 function distance(a: string, b: string): number {
   const rows: number[][] = [Array.from({ length: b.length + 1 }, (_, j) => j)];
   const at = (i: number, j: number) => rows[i]?.[j] ?? Infinity;
@@ -22,7 +22,7 @@ export function nearest(wrong: string, words: readonly string[]): string | undef
   const lower = wrong.toLowerCase();
   const begun = words.find((word) => lower.length >= 3 && word.startsWith(lower));
   if (begun !== undefined) return begun;
-  // One edit turns a single letter into any other.
+  // A single letter must match exactly, since one edit would turn it into any other.
   const tolerated = wrong.length < 2 ? 0 : Math.max(1, Math.floor(wrong.length / 3));
   let best: string | undefined;
   let least = tolerated + 1;

@@ -1,4 +1,4 @@
-// The number of worker threads. The command line, the library and jobs all need it, so it stands below them.
+// The number of worker threads. The command line, the library and jobs all need it, so it is in `base`.
 import { totalmem } from 'node:os';
 import { ownAllowance } from './allowance.ts';
 import { usefulCores } from './cores.ts';
@@ -20,7 +20,7 @@ type Means = {
 export const emptyBytes = (threads: number): number =>
   limits.processBytes + threads * limits.threadBytes;
 
-/** One worker for each core, if half of all memory is left to data, and if there is enough to read for each worker. */
+/** One worker per core. Fewer if threads would take over half of the memory, or if there is too little data. */
 export function threadsFor({ cores, bytes, fileBytes = Infinity }: Means): number {
   const fitting = Math.floor((bytes / 2 - limits.processBytes) / limits.threadBytes);
   const busy = Math.ceil(fileBytes / limits.slowJobBytes);

@@ -8,8 +8,8 @@ import type { World } from './world.ts';
 
 export type Talk = {
   /**
-   * Bytes of all hosts, by rank; with `only`, no host but that one needs them. @throws the fault of the lowest rank
-   * that failed before this round.
+   * Gathers the bytes of all hosts, by rank. If `only` is set, only the host of that rank receives them.
+   * @throws the fault of the lowest rank that failed before this round.
    */
   gather(bytes: Uint8Array, only?: number): Promise<readonly Uint8Array[]>;
   /** Plain data of all hosts, by rank; it is sent as JSON. */
@@ -18,10 +18,10 @@ export type Talk = {
 
 const only = <T>(value: T): Promise<readonly T[]> => Promise.resolve([value]);
 
-/** The talk of a host with itself. */
+/** The `Talk` of a single-host run. */
 export const alone: Talk = { gather: only, exchange: only };
 
-/** Last byte of a message, behind the value, which stays aligned: whether a value or a fault follows. */
+/** Tags a message as a value or a fault. The tag is the last byte, so that the payload stays aligned. */
 const marks = { value: 0, fault: 1 } as const;
 
 const encoder = new TextEncoder();
@@ -60,7 +60,7 @@ export async function toldByFirst<T>(world: World, compute: () => Promise<T>): P
   return value;
 }
 
-/** The message lies in shared memory, which the thread that sends it gets without a copy. */
+/** Appends the tag to the bytes. The message is in shared memory, so the sending thread needs no copy. */
 function marked(mark: number, bytes: Uint8Array): Uint8Array {
   const message = new Uint8Array(new SharedArrayBuffer(bytes.length + 1));
   message.set(bytes);
@@ -76,11 +76,11 @@ function faultIn(messages: readonly Uint8Array[]): Fault | undefined {
 }
 
 /**
- * Runs `body` on all hosts, and returns when all have ended it.
+ * Runs `body` on all hosts, and returns when all have finished it.
  *
  *     const sums = await together(world, 'sums', (talk) => talk.exchange(mySum));
  *
- * All bodies must exchange equally often. @throws on every host the same fault: that of the lowest rank that failed
+ * All bodies must exchange equally often. @throws the same fault on every host, from the lowest rank that failed
  * in the round; ERR_PEER_LOST when a host is gone.
  */
 export async function together<T>(

@@ -1,4 +1,4 @@
-// Yes and no, as people write them in tables.
+// Spellings of yes and no in tables, in several languages.
 
 const pairs =
   'true/false yes/no y/n t/f on/off ja/nein oui/non si/no sí/no wahr/falsch vrai/faux verdadero/falso vero/falso sim/não';

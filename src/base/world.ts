@@ -5,7 +5,7 @@ import { rangeOf, type Range } from './ranges.ts';
 
 /**
  * `only`: rank of the only host that needs the bytes; the others get `others` instead. `from`: rank of the only host
- * whose bytes are needed: it does not matter whether any other one is gone.
+ * whose bytes are needed. The loss of any other host is then ignored.
  */
 export type Receivers = {
   readonly only?: number;

@@ -18,7 +18,7 @@ import { watch } from './watching.ts';
 
 declare const PERPETUUM_VERSION: string;
 
-/** The request for one host of a run that something else has started. */
+/** The request for one host of a run that an external launcher, such as Slurm or mpirun, has started. */
 function asRank(request: JobRequest, { told, launcher }: Joined): JobRequest {
   const { job, threads } = request;
   if (job.command !== 'train') return request;
@@ -28,7 +28,7 @@ function asRank(request: JobRequest, { told, launcher }: Joined): JobRequest {
   return { ...request, job: own, view: { ...request.view, ...view } };
 }
 
-/** Describes the cores of a training that something else has started. */
+/** A warning about the cores that an external launcher has bound this training to, if there is one. */
 function coresText(job: Job, told: Told | undefined, { variables }: Environment) {
   const by = startedBy(variables);
   // Other ranks are bound to cores like rank 0, so its message is enough.
@@ -38,7 +38,7 @@ function coresText(job: Job, told: Told | undefined, { variables }: Environment)
   return boundText(by, { threads: job.threads, ranks: told?.localSize ?? 1, inJob, isAsked });
 }
 
-/** Number of predicted rows that a terminal shows, unless the command names a form for predictions. */
+/** Number of predicted rows shown on a terminal, unless the command asks for a file, a format or probabilities. */
 const glanced = 10;
 
 function forReader(request: JobRequest, { streams }: Environment): JobRequest {

@@ -1,4 +1,4 @@
-// The environment of the command line: the real one of main.ts, or that of a test.
+// The environment of the command line: main.ts passes the real one, and tests pass their own.
 import type { ChildProcess } from 'node:child_process';
 import type { ModelInfo } from './arguments/request.ts';
 import type { Screen } from './render.ts';
@@ -13,7 +13,7 @@ export type Environment = {
   readonly variables: NodeJS.ProcessEnv;
 };
 
-/** Abilities of the streams. https://no-color.org: any value except the empty one. */
+/** Detects what the terminal supports. Any non-empty NO_COLOR turns colour off (https://no-color.org). */
 export function screenOf({ streams, variables }: Environment, noColor: boolean): Screen {
   const { out, err } = streams;
   const terminal = err.isTTY && variables['TERM'] !== 'dumb';
@@ -22,7 +22,7 @@ export function screenOf({ streams, variables }: Environment, noColor: boolean):
     err: (text) => void err.write(text),
     terminal,
     outTerminal: out.isTTY,
-    // npx finds it in a clone or a project, and the shell does not.
+    // Under npx, `perpetuum` may not be on the PATH, so suggested commands need `npx` too.
     program: variables['npm_command'] === 'exec' ? 'npx perpetuum' : undefined,
     color: terminal && !noColor && !variables['NO_COLOR'],
     columns: () => [err.columns, out.columns].find((columns) => columns > 0) ?? 80,

@@ -40,13 +40,13 @@ function curveText({ curve }: ColumnExplained, [least, most]: Extent): string {
     : `${line}  ${printable(first.at)} … ${printable(last.at)}`;
 }
 
-/** Changes of a column and their effects. With `all`, each category has a line, and so have unimportant ones. */
+/** A table of the effect of changing each column. `all` adds minor columns, and a line for each category. */
 function effectsText(explanation: Explanation, { width, all }: Layout): string {
   const { columns, unit, metric, subject = '' } = explanation;
   const what = unit === 'log odds' ? `the odds of ${printable(subject)}` : subjectText(explanation);
   const shown = all ? columns : columns.filter(({ minor }) => minor !== true);
   if (shown.length === 0) return `${wrapped(`No column changes ${what} much.`, width)}\n`;
-  /** Narrow terminals have no room for coefficients, and only labelled rows tell the importance. */
+  /** Narrow terminals have no room for coefficients, and importance needs labelled rows. */
   const lastCells = (coefficient: string, importance: string) => [
     ...(all || width >= 80 ? [coefficient] : []),
     ...(metric === undefined ? [] : [importance]),

@@ -19,7 +19,7 @@ const kinds: Readonly<Record<string, string>> = {
 };
 const gap = '  ';
 
-/** Three significant digits are enough for a mean, and more between limits that are close together. */
+/** Formats a mean with three significant digits, or more if the column's range is narrow. */
 function meanText({ least, largest, mean }: NonNullable<InspectedColumn['range']>): string {
   const step = (largest - least) / 10 || Infinity;
   const isWhole = Math.abs(mean) >= 100 && step >= 1;
@@ -43,7 +43,7 @@ function textsOf({ commonest = [], distinct, role }: InspectedColumn, width: num
 /** The values of a column, or the reason why it is left out. */
 function valuesOf(column: InspectedColumn, width: number): string {
   const { role, use, range, dates, sample } = column;
-  // The reason is followed by the option that would include the column: it is not shown here.
+  // `use` has the reason, then the option that would include the column. Only the reason is shown here.
   if (role === 'out') return use.split('; --')[0] ?? use;
   if (dates !== undefined) return `${dates.first} to ${dates.last}`;
   if (range !== undefined) {

@@ -29,7 +29,7 @@ const hosted = [
   'doctor',
 ];
 
-/** More processes that start at once would only wait for each other. */
+/** Maximum number of host processes started ahead. More would only slow each other down. */
 const aheadMax = 4;
 
 const argv = process.argv.slice(2);
@@ -37,13 +37,13 @@ const hostEntry = new URL('./host-actor.cjs', import.meta.url);
 const asksOnly = argv.some((argument) =>
   ['--help', '-h', '--version', '--dry-run'].includes(argument),
 );
-/** The files in the command line, as far as is known here; small jobs start no process. */
+/** The arguments that name existing files. Their size decides whether the job is small, and needs no process. */
 const files = argv.filter((word) => existsSync(word));
 const [command = '', model] = argv;
 const most = threadlessBytes({ command, model });
 const isSmall = command !== 'launch' && files.length > 0 && areSmall(files, most);
 
-/** Number of host processes that the command will need. Processes started by a wrong guess are ended. */
+/** Guesses how many host processes the command will need. Unused ones are ended later. */
 function hostsNeeded(): number {
   if (asksOnly || isSmall) return 0;
   if (command !== 'launch') return hosted.includes(command) ? 1 : 0;

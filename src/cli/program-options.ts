@@ -1,5 +1,5 @@
-// The options of a user's program on the command line. Its module is loaded only for help, for an unknown option, or if
-// its text seems to declare one that train has, because importing it takes time.
+// The options of a user's program on the command line. Importing its module takes time. So it is imported only for
+// help, for an unknown option, or if its source seems to declare an option that `train` already has.
 import { readFile } from 'node:fs/promises';
 import { SystemError } from '../base/errors.ts';
 import { isProgramPath } from '../base/program-path.ts';

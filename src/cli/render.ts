@@ -40,7 +40,7 @@ const tints: Readonly<Record<Tint, string>> = { red: '\x1b[31m', yellow: '\x1b[3
 type FailureLook = {
   readonly verbose: boolean;
   readonly color: boolean;
-  /** Letters in a line; undefined for unlimited lines, for programs that read them. */
+  /** Line width in characters. Undefined means no wrapping, for output that programs read. */
   readonly width?: number;
 };
 
@@ -64,15 +64,15 @@ export function failureText(
   return `${lines.join('\n')}\n`;
 }
 
-/** Letters that fit into a line of the terminal after `before`; undefined for a pipe. */
+/** Characters that fit into a line of the terminal after `before`; undefined for a pipe. */
 export function lineWidth({ terminal, columns }: Screen, before = ''): { width?: number } {
   return terminal ? { width: Math.min(columns(), widthMax) - before.length } : {};
 }
 
-/** Escapes users' texts, but keeps lines and tables. */
+/** Escapes control characters in users' texts, except line breaks and tabs. */
 const onTerminal = (text: string) => text.replace(/[^\n\t]+/g, printable);
 
-/** JSON does not escape DEL, C1 and direction marks. */
+/** `printable` is needed because JSON.stringify does not escape DEL, C1 and direction marks. */
 const jsonLine = (value: object) => `${printable(JSON.stringify(value))}\n`;
 
 /** The error event of `--json`. */
@@ -177,7 +177,7 @@ export class Renderer {
     if (!this.#view.quiet) this.#above(`${printableLines(text)}\n`);
   }
 
-  /** Prints a result beside the result of the job, so --quiet does not hide it. */
+  /** Prints an additional result, such as a profile. Like the job's own result, it is not hidden by --quiet. */
   print(text: string, event: object): void {
     if (this.#view.json) this.#json(event);
     else this.#screen.out(`\n${printableLines(text)}`);
@@ -210,7 +210,7 @@ export class Renderer {
     }
   }
 
-  /** The reason why a run with a result does not end with exit code 0. */
+  /** Prints why a run ends with a nonzero exit code, even though it has a result. */
   remark(fault: Fault, from = ''): void {
     this.#end();
     const { verbose } = this.#view;
@@ -247,7 +247,7 @@ export class Renderer {
     this.#news();
   }
 
-  /** Shows changes, but limits their number per second. */
+  /** Redraws the progress, throttled. */
   #news(): void {
     this.#fresh = true;
     const every = this.#screen.terminal ? rewriteEveryMs : lineEveryMs;
@@ -274,7 +274,7 @@ export class Renderer {
     return [terminal ? line.slice(0, width) : line];
   }
 
-  /** Another stage follows; a pipe gets the last line of this one. */
+  /** Ends a stage of the job. A pipe gets the stage's last progress line. */
   #settle(): void {
     if (!this.#screen.terminal && this.#fresh) this.#draw();
     this.#line = undefined;

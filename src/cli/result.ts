@@ -67,7 +67,7 @@ function simulateText(done: SimulateDone): string {
   ].join('');
 }
 
-/** Metrics of models that predict neither classes nor numbers of rows. */
+/** Metrics of models that are neither classifiers nor regressors. */
 function evaluationText({ model, rows, metrics }: Extract<JobDone, { command: 'evaluate' }>) {
   const shown = block(metricRows(withoutRanking(metrics)));
   return `${model} on ${rows} rows\n${shown}${rankingText(metrics)}`;
@@ -115,7 +115,7 @@ function exitOf({ stoppedEarly }: TrainDone) {
   return stoppedEarly === undefined ? {} : { exitCode: earlyEnds[stoppedEarly] };
 }
 
-/** The last lines of `--json`. Predictions are results themselves. */
+/** The final lines of `--json`. `predict` and `recommend` have none, since their output is the result. */
 export function resultJson(done: JobDone): readonly object[] {
   switch (done.command) {
     case 'train':

@@ -4,7 +4,7 @@ import { catalogue as models } from '../models/catalogue.ts';
 import { runCommandLine } from './command-line.ts';
 import { endProcess, quietStreams } from './streams.ts';
 
-/** Delay of this check, whose module takes some milliseconds to load: short commands end before. */
+/** Delay of `closeDebugger`'s check. node:inspector takes some milliseconds to load, and short commands skip that. */
 const afterMs = 1000;
 
 /**

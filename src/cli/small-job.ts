@@ -1,4 +1,4 @@
-// Small jobs run in this process: another one would not have started before they end. They have no threads either,
+// Small jobs run in this process, since they finish faster than a new process starts. They use no threads either,
 // unless several are requested.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -34,7 +34,7 @@ function filesOf(job: Job): readonly string[] | undefined {
   return [...('modelDirectory' in job ? [job.modelDirectory] : []), ...pathsOf(job)];
 }
 
-/** The threads that a job has whatever its size. */
+/** Number of threads that a job gets even if it is small. */
 export const leastThreads = ({ job, threads = 1 }: JobRequest): number =>
   job.command === 'train' && job.byWork === true ? 1 : threads;
 
@@ -46,7 +46,7 @@ export function isSmallJob(request: JobRequest): boolean {
   return isSmall && !('modelDirectory' in job && hasOwnProgram(job.modelDirectory));
 }
 
-/** True if the job has threads: the requested ones, unless they would only wait for each other. */
+/** True if a small job uses real threads: several were requested, and its data is larger than `turnsBytes`. */
 function hasThreads(request: JobRequest): boolean {
   return leastThreads(request) > 1 && bytesToRead(filesOf(request.job) ?? []) > limits.turnsBytes;
 }

@@ -1,11 +1,11 @@
-// Lines that stay at the bottom of a terminal while text scrolls above them. Pure: returns the text to write, in
-// one piece and over the old lines, so that nothing flickers. The cursor stays at their beginning, a place that
-// terminals keep when they rewrap after a change of width.
+// Lines that stay at the bottom of a terminal while text scrolls above them. Pure: methods return the text to
+// write. It overwrites the old lines in a single write, so that nothing flickers. The cursor is left at the start of
+// the lines, because terminals preserve that position when they rewrap after a resize.
 const [toEndOfLine, toEndOfScreen] = ['\x1b[K', '\x1b[J'];
 
 export class Standing {
   #rows = 0;
-  /** The text above ends within a line. */
+  /** True if the text above does not end with a newline. */
   #midLine = false;
 
   /** Replaces the lines; each is narrower than the terminal. */
@@ -17,7 +17,7 @@ export class Standing {
     return `${start}${lines.join(`${toEndOfLine}\n`)}${toEndOfScreen}${up}\r`;
   }
 
-  /** Writes text, and `lines` below it. If the text ends within a line, it may continue. */
+  /** Writes text, and `lines` below it. Text without a final newline may continue, so no lines are drawn after it. */
   above(text: string, lines: readonly string[]): string {
     const over = this.#rows > 0 ? `\r${toEndOfScreen}${text}` : text;
     const ends = text.endsWith('\n');

@@ -9,7 +9,7 @@ import { failureText } from './render.ts';
 export type Streams = {
   readonly out: NodeJS.WriteStream;
   readonly err: NodeJS.WriteStream;
-  /** The error that standard output had; a reader that closed the pipe (`| head`) causes none. */
+  /** The write error of standard output, if any. A reader that closes the pipe (`| head`) does not count. */
   readonly lost: () => Error | undefined;
 };
 
@@ -48,7 +48,7 @@ export function quietStreams(): Streams {
   stdout.on('error', failed);
   stderr.on('error', () => undefined);
   if (isFile(stdout.fd)) {
-    // Node writes once, and does not notice if a full disk took only a part.
+    // Node calls write once, and ignores a short write on a full disk.
     stdout._write = (chunk: Uint8Array, _, done) => {
       const error = writeAll(stdout.fd, chunk);
       if (error !== null) failed(error);
@@ -59,9 +59,9 @@ export function quietStreams(): Streams {
 }
 
 /**
- * Ends the process with `code`. After a normal run, all output is written first; after a stop (124 and the signals,
- * 128 + n) it exits almost at once, because the stopping process waits. It always calls exit, since Node takes 10
- * ms to end by itself.
+ * Ends the process with `code`. After a normal run, all output is flushed first. After a deadline (124) or a signal
+ * (128 + n) it exits almost at once, because whoever stopped it is waiting. It always calls `process.exit`, since Node
+ * takes 10 ms to end by itself.
  */
 export function endProcess(code: number, { out, err, lost }: Streams): void {
   process.exitCode = code;

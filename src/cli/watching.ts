@@ -1,5 +1,4 @@
-// Listeners of a training besides the terminal: log, dashboard, profile. Their code is loaded only if the command
-// line asks for them.
+// Where a training's progress goes besides the terminal: log, dashboard, profile. Their code is loaded on demand.
 import { join } from 'node:path';
 import { absolutePath } from '../data/remote/address.ts';
 import type { TrainJob } from '../jobs/job.ts';
@@ -12,9 +11,9 @@ import type { LineListener } from '../watch/run-lines.ts';
 export type WatchedRun = {
   readonly job: TrainJob;
   readonly hosts: RunCard['hosts'];
-  /** Rank of this host, in a run that something else has started. */
+  /** Rank of this host, in a run that an external launcher has started. */
   readonly rank: number;
-  /** The command line in words. */
+  /** The arguments of the command line. */
   readonly command: readonly string[];
   readonly launch?: unknown;
   readonly renderer: Renderer;
@@ -24,7 +23,7 @@ export type WatchedRun = {
   readonly isListed: boolean;
 };
 
-/** On Ctrl-Z the shell continues where the block was; after `fg` the next tick draws it again. */
+/** Clears the progress block on Ctrl-Z, so that the prompt takes its place. After `fg`, the next tick redraws it. */
 function clearWhenStopped(renderer: Renderer): void {
   process.on('SIGTSTP', () => {
     renderer.clear();
@@ -51,7 +50,7 @@ async function listenersOf(
     listeners.push(own);
   }
   let page: string | null = null;
-  // In a run that something else has started, only rank 0 has a dashboard.
+  // Under an external launcher, only rank 0 has a dashboard.
   if (dashboard !== undefined && rank === 0) {
     const { openDashboard } = await import('../watch/serve/dashboard.ts');
     const opened = await openDashboard({ port: dashboard, name: facts.job.model, tokenFile });
@@ -77,7 +76,7 @@ async function watchLines(asked: WatchRequest, run: WatchedRun): Promise<Watcher
   return watchRun({ facts, listeners, nowMs: () => performance.now() });
 }
 
-/** Profiles the run. If something else has started it, each host writes its own files. */
+/** Profiles the run. Under an external launcher, each host writes its own files. */
 async function watchTimes(profile: string, run: WatchedRun): Promise<Watcher> {
   const { job, hosts, rank, renderer } = run;
   const { openCollector } = await import('../profile/collector.ts');

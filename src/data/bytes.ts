@@ -1,4 +1,4 @@
-// Bytes that tasks read: a file, or text that a program has in memory and all threads share.
+// Bytes that tasks read: a file, or a program's text in a buffer that all threads share.
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 
 /** The path of a file, or its contents. */
@@ -13,7 +13,7 @@ export type Bytes = {
   close(): void;
 };
 
-/** Fills `into` from byte `at` of an open file on. Returns the number of bytes, which is smaller at its end. */
+/** Fills `into` from an open file, starting at offset `at`. Returns the bytes read: fewer at the end of the file. */
 export function readInto(file: number, into: Uint8Array, at: number): number {
   let done = 0;
   for (let got = -1; got !== 0 && done < into.length; done += got) {

@@ -42,7 +42,7 @@ async function measure(path: string, signal: AbortSignal): Promise<DataFile> {
   return { path, bytes, sha256 };
 }
 
-/** Measures one file after the other, as the run needs the disk, too. */
+/** Hashes the files one at a time, since the run needs the disk too. */
 export async function measureFiles(
   paths: readonly string[],
   signal: AbortSignal,

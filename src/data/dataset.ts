@@ -3,8 +3,8 @@
 // Blocks lie anywhere in the arena and kernels run block by block; nothing needs the data in one
 // piece.
 //
-// On several hosts each holds a run of the rows: `blocks` are this host's blocks and `first` is the number of its
-// first row; every other field is of the whole data set and the same on all hosts.
+// On several hosts each holds a range of the rows: `blocks` are this host's blocks and `first` is the index of its
+// first row. Every other field describes the whole data set, and is the same on all hosts.
 //
 //   u8    x: rows × stride bytes, row-major, zero-padded to a stride that is a multiple of 16
 //   f32   x: rows × stride f32, row-major, zero-padded to a stride that is a multiple of 4
@@ -21,20 +21,20 @@ export type Storage = 'u8' | 'f32' | 'csr';
 /** Kind of the labels of samples; none: labels are not used, and a file needs no such column. */
 export type Labelling = 'class' | 'number' | 'none';
 
-/** The column of a table that is predicted, and the reading of its cells. */
+/** The column of a table that is predicted, and how its cells are read. */
 export type LabelChoice = {
   /** '' for a column without a name. */
   readonly name: string;
-  /** Position in the file, from 0; −1: the labels are no column of a table. */
+  /** Position in the file, from 0; −1 if the labels do not come from a table column. */
   readonly at: number;
   /** No option named the column. */
   readonly isGuessed: boolean;
-  /** Later columns were passed over, since they can be no answer. */
+  /** Set if later columns were skipped because they cannot be labels. */
   readonly notLast?: true;
   readonly labels: 'class' | 'number';
-  /** Numbers that are read from times and durations. */
+  /** Set if the labels are times or durations, converted to hours. */
   readonly unit?: 'hours';
-  /** Evidence for classes or numbers, when neither the model nor the user decides. */
+  /** Why the labels were taken for classes or for numbers, if neither the model nor the user decided it. */
   readonly why?: string;
 };
 
@@ -44,11 +44,11 @@ export type Target = Omit<LabelChoice, 'isGuessed'> & {
   readonly classes: readonly string[];
   /** See `Samples`. */
   readonly wanted?: string;
-  /** Place of the target's values for all rows that lie here, block after block: as in `SampleBlock.target`. */
+  /** Offset of the target's values for this host's rows, block after block. Encoded like `SampleBlock.target`. */
   readonly place: number;
 };
 
-/** Byte offsets into the shared memory; those that a storage does not use are 0. */
+/** Byte offsets into the shared memory. Offsets that the storage does not use are 0. */
 export type SampleBlock = {
   readonly rows: number;
   readonly nonzeros: number;
@@ -88,21 +88,21 @@ export type ImageShape = {
   readonly width: number;
   readonly height: number;
   readonly channels: number;
-  /** Bits of the largest value, in images with more than a byte a channel: values are divided by 2^depth − 1. */
+  /** Bit depth, for images with more than 8 bits per channel: values are divided by 2^depth − 1. */
   readonly depth?: number;
 };
 
 /** The file of a data set that does not fit into memory. */
 export type DataFile = Pick<SpillFile, 'path' | 'descriptor'> & {
-  /** Bytes of the data. A program may write bytes of its own behind them. */
+  /** Bytes of the data. A program may write bytes of its own after them. */
   readonly bytes: number;
 };
 
-/** Numbers of samples in a file. */
+/** The file that holds the feature values of samples that are on disk. */
 export type SampleFile = DataFile & {
-  /** Layout of the rows in the file if each column is multiplied by its factor (f64 at `factors`) when it is read. */
+  /** Set if each column is multiplied by a factor (f64 at `factors`) on reading. Has the layout of the rows on disk. */
   readonly scaled?: Pick<Samples, 'storage' | 'stride' | 'scale'> & { readonly factors: number };
-  /** Places of marks and counts by which columns get other numbers when they are read (assembly/linear/occurring.ts). */
+  /** Set if columns are renumbered on reading: offsets of the marks and counts (assembly/linear/occurring.ts). */
   readonly numbered?: { readonly marks: number; readonly before: number };
 };
 
@@ -114,10 +114,10 @@ export type Samples = {
   readonly storage: Storage;
   /** Rows of the whole data set. */
   readonly rows: number;
-  /** Number of the first row that lies here; 0 when alone. */
+  /** Index of this host's first row; 0 on a single host. */
   readonly first: number;
   readonly columns: number;
-  /** Columns of the files, where `columns` are only those that occur in a row. */
+  /** Number of columns in the files, if `columns` counts only the columns that occur in some row. */
   readonly allColumns?: number;
   /** Elements from one dense row to the next; 0 for csr. */
   readonly stride: number;
@@ -134,7 +134,7 @@ export type Samples = {
   readonly columnNames: readonly string[];
   /** Set by formats of images; width × height × channels is `columns`. */
   readonly image?: ImageShape;
-  /** Columns of the training file: later files are read in these terms. */
+  /** Columns of the training file. Later files are read with the same schema. */
   readonly schema?: Schema;
   /** For a training set: the predicted column, and the reason for its choice. */
   readonly label?: LabelChoice;
@@ -142,22 +142,22 @@ export type Samples = {
   readonly targets?: readonly Target[];
   /** The file has no label column: every target is −1, or NaN. */
   readonly unlabelled?: true;
-  /** Names of the rows that lie here, where they were asked for and the file has them. */
+  /** Names of this host's rows, if they were requested and the file has them. */
   readonly ids?: {
     readonly column: string;
-    /** Names of some rows together, a line each: as single texts they would take several times the memory. */
+    /** Batches of names, one name per line. Separate strings would take several times the memory. */
     readonly parts: readonly { readonly rows: number; readonly lines: string }[];
-    /** True if predictions contain them in every form. */
+    /** True if every output format of predictions includes the names. */
     readonly always?: true;
   };
-  /** Number of the group that each row belongs to, where they are ranked by groups: all rows lie here then. */
+  /** Group index of each row, for ranking. If set, this host has all rows. */
   readonly groups?: Int32Array;
-  /** Time of each row, in any unit, for splits into past and future: all rows lie here then. */
+  /** Time of each row, in any unit, for splits into past and future. If set, this host has all rows. */
   readonly times?: Float32Array;
   /**
-   * Weights of the rows that lie here: f64 at `at`, 1 on average over all rows, or as they were given if a model adds
-   * them up. `total`: sum of these weights over all rows; `sum`: sum of the given weights; `column`: the column of
-   * the data that had them, if one did. Absent if all rows weigh the same.
+   * Weights of this host's rows, f64 at `at`; absent if all rows weigh the same. They are normalised to a mean of 1,
+   * except for a model that adds them up. `total`: sum of the stored weights over all rows. `sum`: sum of the original
+   * weights. `column`: the data column that they came from, if any.
    */
   readonly weights?: {
     readonly at: number;
@@ -165,11 +165,11 @@ export type Samples = {
     readonly sum: number;
     readonly column: number | undefined;
   };
-  /** Place of the offsets, f64 each, that are added to the scores of the rows that lie here. */
+  /** Address of an f64 for each of this host's rows, which is added to the row's score. */
   readonly offsets?: number;
   readonly blocks: readonly SampleBlock[];
   /**
-   * The file, if the data is not in memory: `x`, `index` and `value` of the blocks are places in it
+   * The file, if the data is not in memory: `x`, `index` and `value` of the blocks are positions in it
    * (spill/places.ts), and rows/blocks.ts reads them.
    */
   readonly spill?: SampleFile;
@@ -179,7 +179,7 @@ export type Samples = {
   readonly loaded?: readonly LoadedPart[];
 };
 
-/** Facts of samples that most files do not have. */
+/** Default fields of `Samples`, which most formats do not set. */
 export const plainSamples = {
   kind: 'samples',
   first: 0,
@@ -214,7 +214,7 @@ export type RatingNames = {
   readonly rating?: string;
 };
 
-/** Ids that are no small integers: texts by number, a line feed behind each, UTF-8. */
+/** Ids other than small integers: UTF-8 strings in index order, each followed by a line feed. */
 export type IdTexts = {
   readonly at: number;
   readonly bytes: number;
@@ -249,7 +249,7 @@ export type Ratings = {
   /** All ratings, on every host. */
   readonly blocks: readonly RatingBlock[];
   /**
-   * The file with the ratings, if they are not in memory. The blocks have places in this file (spill/places.ts), and
+   * The file with the ratings, if they are not in memory. The blocks have positions in this file (spill/places.ts), and
    * rating-reader.ts reads the ratings.
    */
   readonly spill?: RatingFile;
@@ -279,7 +279,7 @@ export type Corpus = {
   readonly kind: 'corpus';
   /** Documents of the whole corpus, like `tokens` and `nonzeros`. */
   readonly documents: number;
-  /** Number of the first document that lies here; 0 when alone. */
+  /** Index of this host's first document; 0 on a single host. */
   readonly first: number;
   /** Size V of the vocabulary: a word is 0 … V−1. */
   readonly words: number;
@@ -289,11 +289,11 @@ export type Corpus = {
   readonly nonzeros: number;
   /** The words in order; empty if no file has them. */
   readonly vocabulary: readonly string[];
-  /** Words were found in scripts that have no blanks between them. */
+  /** Set if text in scripts without spaces, such as Chinese, was segmented into words. */
   readonly cut?: true;
-  /** Pairs of words that belong together are one, with a hyphen between them. */
+  /** Set if pairs of words that belong together are joined into one word, with a hyphen. */
   readonly phrases?: true;
-  /** Names of the documents that lie here, by document − first; empty if the files have no names. */
+  /** Names of this host's documents, by document − first; empty if the files have no names. */
   readonly names: readonly string[];
   /** Years, by document − first; NaN for a document without a year. */
   readonly dates?: Float64Array;
@@ -301,14 +301,14 @@ export type Corpus = {
   readonly classes: readonly string[];
   /** See `Samples`. */
   readonly wanted?: string;
-  /** The column of a table that had the labels; '' where it has no names. Later tables are read alike. */
+  /** The table column that had the labels; `name` is '' if it has none. Later tables are read the same way. */
   readonly labelColumn?: { readonly name: string; readonly at: number; readonly columns: number };
-  /** Each class is a set of labels: 1,2. Later documents may have other sets. */
+  /** Multi-label: each class is a set of labels, such as "1,2". Later documents may have other sets. */
   readonly sets?: true;
   readonly blocks: readonly CorpusBlock[];
   /**
-   * The file, if the documents are not in memory: `index` and `count` of the blocks are places in it (spill/places.ts),
-   * and `names` is empty.
+   * The file, if the documents are not in memory: `index` and `count` of the blocks are positions in it
+   * (spill/places.ts), and `names` is empty.
    */
   readonly spill?: DataFile;
 };
@@ -316,7 +316,7 @@ export type Corpus = {
 /** A data set that a model can train on. */
 export type Dataset = Samples | Ratings | Corpus;
 
-/** Samples, ratings or documents of the whole data set. */
+/** Number of samples, ratings or documents in the whole data set. */
 export function countOf(data: Dataset): number {
   if (data.kind === 'corpus') return data.documents;
   return data.kind === 'ratings' ? data.count : data.rows;

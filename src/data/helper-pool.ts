@@ -12,7 +12,7 @@ export type Helpers = {
   run(task: unknown): Promise<{ ok: true; value: unknown } | { ok: false; fault: Fault }>;
 };
 
-/** A pool of threads that run already. They have scratch at the end of `arena` until `close`, which does not end them. */
+/** Borrows running threads. `close` releases their scratch at the end of `arena`, but leaves the threads running. */
 export function helperPool(helpers: Helpers, arena: Pick<Arena, 'reserveScratch'>): LoaderPool {
   arena.reserveScratch(helpers.threads);
   return {

@@ -26,14 +26,14 @@ export type InspectedColumn = {
   readonly at: number;
   readonly kind: string;
   readonly missing: number;
-  /** The numbers of the column, if it has numbers. */
+  /** For numbers: minimum, maximum and mean. */
   readonly range?: { readonly least: number; readonly largest: number; readonly mean: number };
   /** For dates: the first and the last day. */
   readonly dates?: { readonly first: string; readonly last: string };
   /** For texts: the number of distinct ones, unless too many, and the commonest. */
   readonly distinct?: number;
   readonly commonest?: readonly { readonly text: string; readonly cells: number }[];
-  /** A text of the column, if its kind has no other sample. */
+  /** An example cell, for a column of dates. */
   readonly sample?: string;
   readonly role: 'feature' | 'label' | 'out';
   /** Use of the column, in words. */
@@ -50,11 +50,11 @@ export type Inspection = {
   readonly delimiter?: string;
   readonly names?: boolean;
   readonly columns?: readonly InspectedColumn[];
-  /** Each row may be a user's rating of an item. */
+  /** Set if the rows look like users' ratings of items. */
   readonly ratings?: true;
   /** For other formats: a description of the contents. */
   readonly facts: readonly string[];
-  /** Assumptions with a plausible alternative, with the option that decides. */
+  /** Guesses that may be wrong, each with the option that overrides it. */
   readonly doubts: readonly string[];
 };
 
@@ -69,7 +69,7 @@ const kinds: Readonly<Record<Judgement['kind'], string>> = {
   choices: 'choices',
   out: 'texts',
 };
-/** Options that take in a column that is left out. */
+/** Hints on which option includes a column that was left out. */
 const remedies: Partial<Readonly<Record<Reason, string>>> = {
   identifier: '; --numeric or --categorical takes it in',
   text: '; --text takes its words in',
@@ -139,7 +139,7 @@ function inspectColumn(
   };
 }
 
-/** Most columns of a named table of ratings, most levels of a scale, and fewest rows of a table without names. */
+/** Limits for detecting ratings: maximum columns (with a header), maximum rating levels, minimum rows (without). */
 const columnsMax = 5;
 const levelsMax = 21;
 const rowsMin = 100;
@@ -149,14 +149,17 @@ const firstTime = 631_152_000;
 const areWhole = (column: ColumnFacts): boolean =>
   column.numbers === present(column) && column.missing === 0 && hasIntegers(column);
 
-/** True of numbers from 0 or 1 on that many rows share. */
+/** True if a column looks like ids: integers from 0 or 1, with many distinct values that repeat across rows. */
 function areIds(column: ColumnFacts): boolean {
   const { least, largest } = plainRange(column);
   const isWide = distinctNumbers(column) > levelsMax && largest > levelsMax;
   return areWhole(column) && (least === 0 || least === 1) && isWide && largest < column.rows;
 }
 
-/** True for a table with a rating of an item by a user in each row, which models of rows learn little from: if names say so; or without names, by the usual order: user, item, rating, time. */
+/**
+ * True if a table looks like ratings, from which ordinary models learn little. With a header, the column names decide.
+ * Without one, the columns must fit the usual order: user, item, rating, time.
+ */
 export function areRatings(columns: readonly ColumnFacts[], isNamed: boolean): boolean {
   if (isNamed) {
     const names = columns.map(({ heading }) => heading);

@@ -31,7 +31,7 @@ export function countsOf<Key>(keys: Iterable<Key>): Map<Key, number> {
   return counts;
 }
 
-/** Items by their keys, in their order. */
+/** Groups items by key, keeping their order. */
 export function groupsOf<T, Key>(items: Iterable<T>, keyOf: (item: T) => Key): Map<Key, T[]> {
   const groups = new Map<Key, T[]>();
   for (const item of items) {
@@ -45,21 +45,21 @@ export function groupsOf<T, Key>(items: Iterable<T>, keyOf: (item: T) => Key): M
 export const someOf = (texts: readonly string[], most = 5): string =>
   texts.slice(0, most).join(', ') + (texts.length > most ? ', …' : '');
 
-/** Copies numbers into the arena as i32; returns their place. */
+/** Copies numbers into the arena as i32; returns their offset. */
 export function placeIntegers(arena: Arena, numbers: ArrayLike<number>): number {
   const at = arena.allocate(numbers.length * 4);
   arena.i32.set(numbers, at / 4);
   return at;
 }
 
-/** The place of `count` new i32 of one value. */
+/** Allocates `count` i32, fills them with `value`, and returns their offset. */
 export function filledWith(arena: Arena, count: number, value: number): number {
   const at = arena.allocate(count * 4);
   arena.i32.fill(value, at / 4, at / 4 + count);
   return at;
 }
 
-/** The results of some works, once all have ended. @throws the error of the first in their order that has one */
+/** Like Promise.all, but waits until all have settled. @throws the first rejection in array order */
 export async function inOrder<T>(works: readonly Promise<T>[]): Promise<T[]> {
   await Promise.allSettled(works);
   return Promise.all(works);

@@ -1,4 +1,4 @@
-// Corpora from files: counts of words, or texts that are cut into words.
+// Loads corpora from files: word counts, or texts that are tokenised.
 import { statSync } from 'node:fs';
 import { SystemError } from '../base/errors.ts';
 import { loadBags } from './corpus/bags.ts';
@@ -28,9 +28,9 @@ const FORMATS: readonly Format[] = ['bow', 'lda-c', 'libsvm', 'mtx', 'text', 'cs
  *     const train = await loadCorpus(['docword.txt.gz'], { vocabulary: 'vocab.txt' }, host);
  *     const test = await loadCorpus(['more.libsvm'], { like: train }, host);
  *
- * Files follow one another. Counts are positive integers; a word that stands twice in a document is
- * summed up; empty documents are kept. With `host.world` all its hosts call this at once and each
- * holds its run of the documents; facts, warnings and errors are those of one host alone.
+ * Files are concatenated. Counts are positive integers. If a word is listed twice in a document, its counts are added.
+ * Empty documents are kept. With `host.world`, all hosts call this at once, and each holds a range of the documents.
+ * Facts, warnings and errors are the same as on a single host.
  * @throws ERR_DATA `file:line:column: rule; found "text"` for the first violation in file order, or
  *   for a corpus without words, ERR_CONFIG for options that do not fit the files, ERR_LIMIT when
  *   the memory or the disk is full, ERR_ABORTED.
@@ -48,7 +48,7 @@ export async function loadCorpus(
   });
 }
 
-/** Folders of files, as the classes of their documents; undefined if they are no classes. */
+/** Each file's folder, as the class of its document. Undefined if the folders do not stand for classes. */
 function foldersOf(
   files: readonly NamedFile[],
   { folderClasses = false, like }: CorpusOptions,
@@ -83,7 +83,7 @@ async function gatherFiles(
   return [first];
 }
 
-/** The files with a document a line, and whether they have counts of words. */
+/** The input files, with one document per line, and whether they hold word counts instead of text. */
 type Input = { readonly areCounts: boolean; readonly probes: Probes };
 
 async function inputOf(
@@ -102,7 +102,7 @@ async function inputOf(
     const areFiles = folders.includes(true) || documents === 'files';
     return areFiles ? gatherFiles(session, paths, options) : paths;
   });
-  // Each line gets a prediction, also below the table.
+  // When predicting, every line is read, including lines below the table.
   const ask = { format, delimiter, header, everyLine: like !== undefined };
   const probes = await probeFiles(session, lines, { ...ask, purpose: 'corpus' });
   const [first] = probes;
@@ -114,7 +114,7 @@ async function inputOf(
   return { areCounts: !isText, probes };
 }
 
-/** True if some labels are several, as in 1,2: names such as "Washington, D.C." have blanks. */
+/** True if the labels are comma-separated sets, such as 1,2. Names such as "Washington, D.C." differ by a space. */
 const areSets = (classes: readonly string[]): boolean =>
   classes.some((text) => text.includes(',')) &&
   classes.every((text) => /^[^\s,]+(,[^\s,]+)*$/.test(text));
@@ -152,8 +152,8 @@ async function read(
 }
 
 /**
- * The beginnings of some documents of a corpus, by their numbers, from the files that it was loaded from; none if
- * these have counts of words, or come through a pipe. Other hosts take no part.
+ * Reads the beginnings of some documents from a corpus's files, keyed by document index. Empty if the files hold word
+ * counts or are pipes. Other hosts take no part.
  */
 export function loadExcerpts(
   paths: readonly string[],

@@ -49,7 +49,7 @@ type Read = Readonly<Record<Side, Numbered>> & {
   readonly left: readonly string[];
 };
 
-/** Reads ids as integers; undefined if some ids are no integers, or if they are few for their span. */
+/** Reads ids as integers; undefined if some ids are not integers, or if they are too sparse in their range. */
 async function readIntegers(
   session: Session,
   probes: Probes,
@@ -59,7 +59,7 @@ async function readIntegers(
   const matrices = probes.flatMap(({ shape }) => (shape?.kind === 'mtx' ? [shape] : []));
   const plans = probes.map((probe) => integerPlan(probe, options));
   const parsed = await parseFiles(session, plans).catch((error: unknown) => {
-    // The reader of ids of any kind reports errors, if there are any.
+    // On a data error, fall back to `readNamed`. It accepts any id, and reports the error if it is a real one.
     if (matrices.length > 0 || toFault(error).code !== 'ERR_DATA') throw error;
   });
   if (parsed === undefined) return undefined;
@@ -80,7 +80,7 @@ async function readIntegers(
   return read;
 }
 
-/** Reads ids of any kind, and numbers them by the training data or by their tables. */
+/** Reads ids of any kind, and maps them to indices: the training data's with `like`, else new ones. */
 async function readNamed(
   session: Session,
   probes: Probes,
@@ -123,7 +123,7 @@ function namesOf({ names, columns: { user, item, rating } }: RatingsShape): Rati
   return { user: name(user), item: name(item), ...(rating >= 0 && { rating: name(rating) }) };
 }
 
-/** Frees what an attempt has taken to read the files. */
+/** Frees the memory and the spill space of an abandoned attempt to read the files. */
 function discard({ arena, spill }: Session, mark: number): void {
   arena.release(mark);
   if (spill !== undefined) freeBytes(spill);
@@ -174,8 +174,8 @@ async function readAll(
 }
 
 /**
- * Ratings with a single rating for each pair. Without a way to combine them, files with several ratings of a pair are
- * read again, with times.
+ * Reads ratings, and merges repeated (user, item) pairs by `way`. If `way` is undefined and a pair repeats, the files
+ * are read again with their times, and the latest rating counts.
  */
 async function readPairs(
   session: Session,
@@ -201,8 +201,8 @@ async function readPairs(
 }
 
 /**
- * The session that ratings are to be read in: with a file for them, where `housing` wants one. Some chunks show how
- * many ratings, users and items there are.
+ * Returns the session to read the ratings in: one that spills to a file, if `housing` asks for it. The numbers of
+ * ratings, users and items are estimated from a few chunks.
  */
 async function houseRatings(
   session: Session,
@@ -236,11 +236,11 @@ async function houseRatings(
  *     const train = await loadRatings(['ratings.csv'], {}, { arena, pool });
  *     const test = await loadRatings(['test.csv'], { like: train }, { arena, pool });
  *
- * Lines are `user item rating`, or have their columns' names above them; other columns are skipped.
- * Ids are any texts. Small integers keep their order, the smallest is index 0; others are numbered
- * as they come. Files follow one another. With `host.world` all its hosts call this at once.
+ * Lines are `user item rating`, or a header names the columns. Other columns are skipped.
+ * Ids are any texts. Small integers keep their order, and the smallest gets index 0. Other ids are numbered
+ * in order of appearance. Files are concatenated. With `host.world`, all hosts call this at once.
  * @throws ERR_DATA `file:line:column: rule; found "text"` for the first violation in file order,
- *   ERR_CONFIG for a format that has no ratings, and for columns that may be several things,
+ *   ERR_CONFIG for a format that has no ratings, and for ambiguous columns,
  *   ERR_LIMIT when the memory is full, ERR_ABORTED.
  */
 export async function loadRatings(

@@ -1,4 +1,4 @@
-// Samples from files: looks at them, parses them in the loader pool, gives every block its classes.
+// Loads samples from files: probes the format, parses in the loader pool, and numbers the classes of every block.
 //
 //   main thread: probe ──> tasks by chunk ──> merge labels, base, storage ──> steps over the blocks
 //   pool:        head      parse kernels                                      renumber, widen
@@ -20,14 +20,14 @@ export type { Host, Watch } from './load/session.ts';
 
 const FORMATS: readonly Format[] = ['libsvm', 'csv', 'mtx', 'idx', 'images'];
 
-/** Names that the first line of a later file has. */
+/** The column names expected in the header of a later file. */
 function namesOf({ features, leftOut, label }: Schema): string[] {
   const own = ownColumns(features).map((feature) => ({ ...feature, name: cellName(feature) }));
   const all = [...own, ...leftOut, ...(label === null ? [] : [label])];
   return all.map(({ name, heading = name }) => heading).filter((heading) => heading !== '');
 }
 
-/** Possible numbers of columns in a later file: as in the training data, less the label, or less the columns left out. */
+/** Valid column counts of a later file: as in the training data, without the label, or without unused columns. */
 function widthsOf({ fields, features, label }: Schema): number[] {
   const own = ownColumns(features);
   const needed = own.filter(({ aside }) => aside !== true).length;
@@ -47,14 +47,14 @@ function checkGroup({ path, format }: Probe, { group }: SamplesOptions): void {
 
 const HEAD_BYTES = 256;
 
-/** True if a file is an array of NumPy with one number a row: the shape stands in its first line. */
+/** True if a file is a NumPy array with one number per row, judging by the shape in its header. */
 function isVector(path: string): boolean {
-  // Reading reports a folder, or a file that is unreadable.
+  // Errors are ignored here: the loader reports folders and unreadable files later.
   const text = attempt(() => headOf(path, HEAD_BYTES).toString('latin1')) ?? '';
   return text.startsWith('\x93NUMPY') && /'shape': *\(\d+, *(1,?)?\)/.test(text);
 }
 
-/** Converts arrays of NumPy. Labels may be in the second file, like those of idx. */
+/** Decides which NumPy arrays are converted to idx. As with idx, a second file may hold the labels. */
 async function arraysIn(
   { files }: Session,
   paths: readonly string[],
@@ -67,7 +67,7 @@ async function arraysIn(
   return isVector(await files.fetched(labels, HEAD_BYTES)) ? 'all' : 'images';
 }
 
-/** The images that a table names; undefined for other data. Rank 0 reads the table, and others get none. */
+/** The images that a table names; undefined for other data. Only rank 0 reads the table; other ranks get []. */
 export async function imagesNamed(
   { world, talk, given, tell }: Session,
   paths: readonly string[],
@@ -82,7 +82,7 @@ export async function imagesNamed(
   return found ? (own ?? []) : undefined;
 }
 
-/** Takes the words of the texts in a folder, or in a file with a label for each text: no option names their column. */
+/** Adds an implicit --text for a folder of texts or a file of labelled texts, whose column no option names. */
 export function withTexts(options: SamplesOptions, { isTexts }: Probe): SamplesOptions {
   const { like, table } = options;
   return isTexts === true && like === undefined
@@ -90,14 +90,14 @@ export function withTexts(options: SamplesOptions, { isTexts }: Probe): SamplesO
     : options;
 }
 
-/** @throws ERR_CONFIG if another place was requested for a format whose rows are always in memory */
+/** @throws ERR_CONFIG if storage on disk was requested for a format whose rows are always in memory */
 function checkHousing({ path }: Pick<Probe, 'path'>, format: Format, { housing }: SamplesOptions) {
   if (housing?.option === undefined || format === 'libsvm' || format === 'csv') return;
   const rule = `${housing.option} is for tables and libsvm`;
   throw new SystemError('ERR_CONFIG', `${rule}, ${path} is ${format}: leave it out`);
 }
 
-/** Tells that options about columns and images have no effect on other formats. */
+/** Warns about column or image options that have no effect on this format. */
 function tellOthers(session: Session, { path, format }: Probe, options: SamplesOptions): void {
   const { table: { joinCase: _, ...table } = {}, label, imageSize } = options;
   const columns = { ...table, label: label === 'last' ? undefined : label };
@@ -106,7 +106,7 @@ function tellOthers(session: Session, { path, format }: Probe, options: SamplesO
   if (format !== 'images') tellIdle(session, path, { imageSize }, `this is ${format}`);
 }
 
-/** The loader of each other format. Its code is loaded with the first file that needs it. */
+/** The loader of each format except images. Its code is imported on first use. */
 const loaders = {
   libsvm: async () => (await import('./load/text-samples.ts')).loadLibsvm,
   csv: async () => (await import('./table/csv.ts')).loadCsv,
@@ -117,7 +117,7 @@ const loaders = {
 const loadImages = async (...given: Parameters<typeof import('./images/load.ts').loadImages>) =>
   (await import('./images/load.ts')).loadImages(...given);
 
-/** Loads samples in a load that has begun. */
+/** Loads samples within an open session. */
 export async function samplesIn(
   session: Session,
   paths: readonly string[],
@@ -125,7 +125,7 @@ export async function samplesIn(
 ): Promise<LoadedSamples> {
   const samples = await readSamples(session, paths, options);
   const { like } = options;
-  // Tables and images store a pixel as the same byte, but the numbers of images are 0 to 1: the training decides.
+  // Tables and images both store a pixel as a byte, but only images scale it to 0…1. Use the training data's scale.
   const arePixels = like?.storage === 'u8' && samples.storage === 'u8';
   return arePixels ? { ...samples, scale: like.scale } : samples;
 }
@@ -171,10 +171,11 @@ async function readSamples(
  *     const train = await loadSamples(['a9a.gz'], {}, { arena, pool });
  *     const test = await loadSamples(['a9a.t.gz'], { like: train }, { arena, pool });
  *
- * Text files follow one another; idx and Matrix Market take two files, the data and then the labels. The caller's
+ * Text files are concatenated; idx and Matrix Market take two files, the data and then the labels. The caller's
  * thread only hands out tasks. Memory of a failed load stays allocated until the supervisor releases the arena.
- * With `host.world` all its hosts call this at once and each loads its share; facts, warnings and errors are those
- * of one host alone. @throws ERR_DATA `file:line:column: rule; found "text"` for the first violation in file order,
+ * With `host.world`, all hosts call this at once, and each loads its share. Facts, warnings and errors are the same as
+ * on a single host.
+ * @throws ERR_DATA `file:line:column: rule; found "text"` for the first violation in file order,
  *   ERR_CONFIG for options that do not fit the files, ERR_LIMIT when the memory is full,
  *   ERR_ABORTED.
  */

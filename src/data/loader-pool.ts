@@ -14,9 +14,9 @@ export type LoaderPoolOptions = {
   readonly module: WebAssembly.Module;
   /** 1 to limits.loadersMax. */
   readonly threads: number;
-  /** Text of one task: the grain of the blocks. Tests use tiny ones. */
+  /** Bytes of text per task, which sets the size of the blocks. Tests use tiny values. */
   readonly chunkBytes?: number;
-  /** In a profiled run: the settings of the threads' meters, and the function that collects these before the end. */
+  /** In a profiled run: the settings of the threads' meters. `end` collects the meters before the pool closes. */
   readonly meters?: { readonly metering: object; end(): Promise<void> } | undefined;
 };
 

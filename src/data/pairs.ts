@@ -1,9 +1,9 @@
-// Several ratings of one item by the same user: events of implicit feedback are added up; the latest opinion
-// counts, or the mean if the latest is unknown. Ratings from files and from arrays both go through here.
+// Merges repeated ratings of one item by the same user. Implicit feedback is summed. For explicit ratings the latest
+// counts, or the mean if there are no times. Ratings from files and from arrays both go through here.
 //
 //   count ─▶ for some users at a time: first ─▶ merge, if pairs are repeated ─▶ idle ─▶ facts
 //
-// So many users are done at once that the arrays for their ratings have room, and are not much larger than caches.
+// Users are processed in batches, sized so that their arrays fit into memory and are not much larger than the caches.
 import type { Range } from '../base/ranges.ts';
 import { allocateCleared, type Arena } from '../memory/arena.ts';
 import type { Kernels } from '../memory/signatures.ts';
@@ -15,7 +15,7 @@ import { mostOf, sumOf } from './lists.ts';
 const ways = ['sum', 'mean', 'latest'] as const;
 export type Way = (typeof ways)[number];
 
-/** Bytes of a block as kernels read it, and of the number of a rating. */
+/** Bytes of the block descriptor that kernels read, and of a rating's index. */
 const lineBytes = 20;
 const firstBytes = 4;
 /** Bytes of a rating's sums: two numbers, or one where values are added up. */
@@ -28,7 +28,7 @@ const atOnce = (count: number) => Math.max(1 << 24, count / 4);
 /** Most bytes that the arrays for `count` ratings take. */
 export const pairsBytes = (count: number): number =>
   Math.min(count, atOnce(count)) * (firstBytes + sumBytes('mean'));
-/** Anything above 0. */
+/** Threshold for "greater than 0". */
 const leastCount = 1e-30;
 /** Users that one call of a kernel handles. */
 const callUsers = 4096;
@@ -37,13 +37,13 @@ type Tools = { readonly arena: Arena; readonly kernels: Kernels };
 
 /** The ratings after merging, one for each pair. */
 export type Merged = Pick<Ratings, 'blocks' | 'count' | 'mean' | 'minimum' | 'maximum'> & {
-  /** Number of ratings whose pair had one before. */
+  /** Number of ratings that repeat an earlier pair. */
   readonly repeated: number;
-  /** Number of pairs that are left out, as all that was bought has been returned. */
+  /** Number of pairs dropped because their values sum to 0 or less: the purchases were returned. */
   readonly returned: number;
 };
 
-/** What a thread needs to combine the ratings of each pair. */
+/** Arguments of `mergePairs`. */
 export type Pairs = {
   readonly data: Pick<Ratings, 'users' | 'items' | 'blocks' | 'spill' | 'minimum'>;
   /** Undefined: repeated pairs are refused. */
@@ -54,13 +54,13 @@ export type Pairs = {
 
 /** The outcome of merging. */
 export type Paired = {
-  /** Users and items that have ratings: integer ids have a row each, used or not. */
+  /** Counts of users and items that have ratings. Integer ids also get rows for the unused numbers between them. */
   readonly seen: Pick<Ratings, 'users' | 'items'>;
   /** Absent where each pair had one rating. */
   readonly merged?: Merged;
 };
 
-/** Passes over the blocks, which kernels find at `line` one after the other. `poll` is called before each. */
+/** `each` iterates over the blocks, and writes each descriptor to `line` for the kernels. `poll` runs before each. */
 function openPasses({ arena }: Tools, data: Pairs['data'], poll: () => void) {
   const reader = ownRatingReader(arena, data);
   const line = arena.allocate(lineBytes);
@@ -109,7 +109,7 @@ export function mergePairs(
   const ranges = rangesOf(starts, Math.min(atOnce(all), room / (firstBytes + sumBytes(way))));
   const most = mostOf(ranges, ({ last, base }) => starts[last]! - base);
   const first = arena.allocate(most * firstBytes);
-  // Purchases with returns have negative values. Pairs with nothing left are left out.
+  // Purchases with returns have negative values. Pairs whose sum is not positive are dropped.
   const hasReturns = way === 'sum' && data.minimum < 0;
   const timed = way === 'latest' ? (['time'] as const) : [];
   let [repeated, sums, others] = [0, 0, 0];
@@ -135,7 +135,7 @@ export function mergePairs(
     each(['user', 'value', ...timed], () => kernels.pairs_add(line, ...own));
     kernels.pairs_turn(from, to, base, cursors);
     const least = hasReturns ? leastCount : -Infinity;
-    // The ratings that are left keep their times, which later users need.
+    // Times are moved with the remaining ratings, since later batches of users need them.
     each([...triple, ...timed], () => kernels.pairs_keep(line, ...own, least), true);
   }
   const seen = { users: users - idle, items: items - kernels.i32_count(items, 0, marks) };
@@ -151,7 +151,7 @@ export function mergePairs(
   return { seen, merged: { blocks, ...values, repeated, returned: all - repeated - count } };
 }
 
-/** Cuts the users into ranges of at most `most` ratings, or of one user. `starts`: number of each user's first rating. */
+/** Cuts the users into ranges of at most `most` ratings, or of one user. `starts`: index of a user's first rating. */
 function rangesOf(starts: Uint32Array, most: number): (Range & { readonly base: number })[] {
   const users = starts.length - 1;
   const ranges = [];

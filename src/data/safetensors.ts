@@ -24,7 +24,7 @@ export type ArrivingTensor = Pick<NamedTensor, 'name' | 'shape'> & {
 const pieceBytes = 1 << 20;
 const headerBytesMax = 100 << 20;
 
-/** `notes`: texts by name, which belong to no tensor. */
+/** `notes`: strings for the header's `__metadata__`. */
 export function headerOf(
   tensors: readonly Omit<ArrivingTensor, 'pieces'>[],
   notes?: Readonly<Record<string, string>>,
@@ -81,7 +81,7 @@ function unreadable(path: string, cause: unknown): SystemError {
   return new SystemError('ERR_CHECKPOINT', `${path}: cannot be read: ${why}`, { cause });
 }
 
-/** Closes files that nobody has closed when their objects are garbage-collected. */
+/** Closes a file that is still open when its object is garbage-collected. */
 const forgotten = new FinalizationRegistry<number>((fd) => closeSync(fd));
 
 /** Opens the first existing file of `paths`. @throws ERR_CHECKPOINT if none exists, or it is a folder or a pipe */
@@ -108,7 +108,7 @@ export function closeFile(file: OpenFile): void {
   closeSync(file.fd);
 }
 
-/** Reads `bytes` bytes, or fewer at the end of the file; to the beginning of `into`, if there is one. */
+/** Reads `bytes` bytes, or fewer at the end of the file. `into`: an optional buffer to reuse. */
 export function readAt(
   { path, fd }: OpenFile,
   at: number,

@@ -2,7 +2,7 @@
 import type { Samples, Target } from './dataset.ts';
 import type { Schema, TargetColumn } from './table/schema.ts';
 
-/** The schema of a model that predicts one of several targets. The model leaves out the other targets in files. */
+/** The schema of a model that predicts one of several targets. The other targets become ignored columns. */
 export function schemaFor({ targets = [], ...schema }: Schema, name: string): Schema {
   const place = ({ name, heading, at }: TargetColumn) =>
     heading === undefined ? { name, at } : { name, heading, at };
@@ -18,7 +18,7 @@ export function schemaFor({ targets = [], ...schema }: Schema, name: string): Sc
   };
 }
 
-/** The blocks with their labels at `place`, one block after the other. */
+/** Copies of the blocks whose `target` offsets point into one contiguous array at `place`. */
 export function labelledAt(blocks: Samples['blocks'], place: number): Samples['blocks'] {
   let next = place;
   return blocks.map((block) => {

@@ -1,5 +1,5 @@
 // Messages to and from a loader thread: plain data in both directions. Offsets are byte offsets into the shared
-// memory; texts lie in files and never travel.
+// memory; the text of a file is never sent in a message.
 //
 //   main                                      loader thread
 //   probe    path                  ------>    what the file is, where its data begins
@@ -37,9 +37,9 @@ export type Source = {
   readonly path: string;
   /** Its text, if a program has it in memory: there is no file then. */
   readonly text?: SharedArrayBuffer | undefined;
-  /** First byte of the data proper, behind headers: always the start of a line. */
+  /** First byte of the data, after any headers: always the start of a line. */
   readonly dataAt: number;
-  /** First byte behind the data: the start of a line, or the end of the file. */
+  /** First byte after the data: the start of a line, or the end of the file. */
   readonly endsAt: number;
   readonly chunkBytes: number;
   /** Number of parts in which a chunk is read, one after the other. */
@@ -52,18 +52,18 @@ export type Source = {
 export type ProbeTask = FileForm & {
   readonly kind: 'probe';
   readonly path: string;
-  /** Place of the file, if not `path`. */
+  /** Where the file is on disk, if not at `path`. */
   readonly place?: string | undefined;
   /** Its text, if a program has it in memory: there is no file then. */
   readonly text?: SharedArrayBuffer | undefined;
-  /** Known facts about its text: bits of its cell (open/oddities.ts). */
+  /** Bit flags for what is already known about its text (open/oddities.ts). */
   readonly known?: number | undefined;
-  /** A row is wanted for each line, also for those below a table. */
+  /** True if every line must become a row, including lines below a table. */
   readonly everyLine?: boolean | undefined;
   /** Encoding of the text, if an option names it. */
   readonly encoding?: string | undefined;
   readonly purpose: 'samples' | 'ratings' | 'corpus';
-  /** Target format of arrays, if not tables. */
+  /** Which NumPy arrays become idx files instead of tables. */
   readonly arrays?: Arrays | undefined;
   /** Names of columns that a header line would probably have. */
   readonly names?: readonly string[] | undefined;
@@ -71,7 +71,7 @@ export type ProbeTask = FileForm & {
   readonly isUnnamed?: boolean;
   /** Possible numbers of columns, for a model that knows them. */
   readonly columns?: readonly number[] | undefined;
-  /** For ratings: the columns of the options, and the columns of the training data. */
+  /** For ratings. `roles`: the columns that options name. `usual`: the columns of the training data. */
   readonly roles?: RatingNames | undefined;
   readonly usual?: RatingNames | undefined;
   /** Ratings: cells that stand for "not rated"; detected in tables when absent. */
@@ -95,10 +95,10 @@ export type Wrapping =
   | 'npy'
   /** A table whose lines are not one sample or one rating each. */
   | 'layout'
-  /** Texts behind their labels: __label__x. */
+  /** Lines of text that begin with their labels, as in fastText: __label__x. */
   | 'labelled';
 
-/** An assumption that is reported; a doubt if another one would have been plausible. */
+/** A guess that is reported to the user. `doubt` is true if another guess would have been plausible. */
 export type Note = { readonly text: string; readonly doubt: boolean };
 
 /** Instructions for opening a file before a parser reads it. */
@@ -106,7 +106,7 @@ export type Wrapped = {
   readonly wrapping: Wrapping;
   /** CSV whose quoted fields have line breaks: the byte between fields. */
   readonly delimiter?: number;
-  /** A table with a layout: the task by which the opener finds it again. */
+  /** For the wrapping `layout`: the probe task, which lets the opener detect the layout again. */
   readonly probed?: ProbeTask;
   /** A table whose labels are in a file of their own, a line each. */
   readonly beside?: {
@@ -118,12 +118,12 @@ export type Wrapped = {
 };
 
 /**
- * Arrays of NumPy that become idx files: only arrays of images, with three dimensions or more, or all arrays, if
- * labels are in a file of their own. Other arrays become tables.
+ * Which NumPy arrays become idx files. `images`: only arrays with three or more dimensions; the others become tables.
+ * `all`: every array, as when the labels are in a separate file.
  */
 export type Arrays = 'images' | 'all';
 
-/** Options of the user about the files that are opened. */
+/** The user's options for opening files. */
 export type Opening = {
   /** Encoding of text that is not UTF-8; detected when absent. */
   readonly encoding?: string | undefined;
@@ -135,9 +135,9 @@ export type OpenTask = Wrapped &
   Opening & {
     readonly kind: 'open';
     readonly arrays?: Arrays | undefined;
-    /** Kind of data that is made of the file. */
+    /** What the file is read as: samples, ratings or a corpus. */
     readonly purpose?: string | undefined;
-    /** The file's name in messages, and its place. */
+    /** The file's name in messages. `place` is where it is on disk. */
     readonly path: string;
     readonly place: string;
     /** The file to write. */
@@ -150,7 +150,7 @@ export type Opened = {
   readonly content: 'bytes' | 'text' | 'table';
   /** For a table: true if its first line has the names of the columns. */
   readonly names?: boolean;
-  /** Former format of the file, for messages: `bzip2`, `windows-1252`. */
+  /** Original format of the file, for messages: `bzip2`, `windows-1252`. */
   readonly was: string;
   readonly notes: readonly Note[];
 };
@@ -173,7 +173,7 @@ export type Sink =
       NamedArguments<'csr_scatter'>,
       'n' | 'base' | 'row' | 'column' | 'x'
     >)
-  /** Entries in the order of their rows into the task's file; `first` is the number of the first entry. */
+  /** Writes entries that are sorted by row to the task's spill file. `first` is the index of the first entry. */
   | ({ readonly kind: 'entries'; readonly first: number } & Arguments<
       'csr_scatter',
       'index' | 'value'
@@ -194,7 +194,7 @@ export type ParseTask = {
   readonly sink: Sink;
   /** Blocks to keep, by their numbers among the task's blocks; all when absent. */
   readonly keep?: Range;
-  /** Numbers go into this file, not into the arena; names and dates of documents are left out. */
+  /** If set, values go into this file instead of the arena, and names and dates of documents are left out. */
   readonly spill?: SpillFile | undefined;
 };
 
@@ -210,16 +210,16 @@ export type ImagesTask = {
   readonly rows: number;
 };
 
-/** Looks at files that may be images. */
+/** Reads the sizes of files that may be images. */
 export type MeasureTask = {
   readonly kind: 'measure';
   readonly control: SharedArrayBuffer;
   readonly sources: readonly ByteSource[];
-  /** The depth of the brightest pixel, not of the format. */
+  /** Measure the bit depth from the brightest pixel, instead of taking it from the format. */
   readonly pixels?: true;
 };
 
-/** Images, scaled to one size, into rows of `stride` bytes at `x`; those with a depth as f32. */
+/** Decodes images, scaled to one size, into rows of `stride` bytes at `x`. Pixels are f32 if `image.depth` is set. */
 export type DecodeTask = {
   readonly kind: 'decode';
   readonly control: SharedArrayBuffer;
@@ -229,18 +229,18 @@ export type DecodeTask = {
   readonly x: number;
 };
 
-/** A table of words for texts, `assembly/parse/words.ts`. */
+/** Creates the table of words for tokenising texts, `assembly/parse/words.ts`. */
 export type LexiconTask = {
   readonly kind: 'lexicon';
   readonly wordsMax: number;
   readonly threads: number;
-  /** Code points of the shortest word. */
+  /** Minimum length of a word, in code points. */
   readonly shortest: number;
-  /** Words side by side count, too. */
+  /** True if bigrams are counted, too. */
   readonly pairs: boolean;
-  /** Numbers are words. */
+  /** True if numbers count as words. */
   readonly numbers: boolean;
-  /** Names of HTML's tags are no words, either. */
+  /** True if the names of HTML tags are skipped. */
   readonly tags: boolean;
   /**
    * Stop words, which are left out, and words to keep; a word a line. If there are words to keep, all other words are
@@ -250,7 +250,7 @@ export type LexiconTask = {
   readonly keep: string;
 };
 
-/** Texts of a table's plan, a line each: for a record of the plan a text sets column `to` to a value. */
+/** Builds the lookup table of a table's plan: in plan record records[i], line i of `texts` sets to[i] to values[i]. */
 export type KnownTask = {
   readonly kind: 'known';
   readonly texts: string;
@@ -259,13 +259,13 @@ export type KnownTask = {
   readonly values: Float64Array;
 };
 
-/** Puts ids, a line each, into a table that is made for them when `table` is 0. */
+/** Inserts ids, one per line, into `table`. If `table` is 0, a new one is created. */
 export type IdsTask = {
   readonly kind: 'ids';
   readonly table: number;
   /** count lines of text at `at`. */
   readonly lines: { readonly at: number; readonly bytes: number; readonly count: number };
-  /** True if no others follow: ids that the table lacks are unknown. */
+  /** True if no more ids will be inserted: ids that the table lacks are unknown. */
   readonly complete: boolean;
 };
 
@@ -275,7 +275,7 @@ type StepKernel = Exclude<
   `parse_${string}` | 'table_profile' | 'table_words' | 'table_encode'
 >;
 
-/** One kernel call over blocks that are already in the arena, with its arguments by name; or a few. */
+/** One kernel call over blocks that are already in the arena, with named arguments. `sums` makes several calls. */
 export type Step =
   | { [K in StepKernel]: { readonly op: K } & NamedArguments<K> }[StepKernel]
   /** Adds up the columns of dense blocks, [rows, x] in pairs, into `stride` × f64. */
@@ -287,11 +287,11 @@ export type StepsTask = {
   readonly kind: 'steps';
   readonly control: SharedArrayBuffer;
   readonly steps: readonly Step[];
-  /** Numbers of rows may lie there: see spill/places.ts. */
+  /** The file that may hold the rows' values: see spill/places.ts. */
   readonly spill?: SpillFile | undefined;
 };
 
-/** Makes one rating of those of each user and item. */
+/** Merges repeated ratings of the same user and item into one. */
 export type PairsTask = Pairs & { readonly kind: 'pairs'; readonly control: SharedArrayBuffer };
 
 /** Cuts counted rows into blocks and turns the counts into cursors. */
@@ -318,20 +318,19 @@ export type LoaderTask =
   | OpenTask;
 
 /**
- * The label texts of a block in the order of their numbers, and where each stands first: line (as
- * in a violation) and column in turn. One string and one array, because thousands of small objects
- * a block would hold up the thread that receives them. No label holds a line feed.
+ * The distinct labels of a block. `texts` has them in index order, one per line; no label contains a line feed.
+ * `places` has the line (as in a violation) and the column of each label's first occurrence. This is one string and one
+ * array, because thousands of small objects per block would stall the receiving thread.
  */
 export type Labels = { readonly texts: string; readonly places: Int32Array };
 
-/** The texts one by one. */
 export function labelTexts({ texts, places }: Labels): string[] {
   return places.length === 0 ? [] : texts.split('\n');
 }
 
 /** One parsed block. Ratings use target for users, index for items, value for ratings and x for times. */
 export type Piece = SampleBlock & {
-  /** False: its values were not kept, and its places are 0. */
+  /** False: its values were not kept, and its offsets are 0. */
   readonly kept: boolean;
   readonly storage: 'u8' | 'f32' | 'csr' | 'triples';
   readonly labels: Labels;
@@ -342,7 +341,7 @@ export type Piece = SampleBlock & {
   readonly sum: number;
   readonly minimum: number;
   readonly maximum: number;
-  /** For documents: names by line, and the place of rows × f32 years, 0 for none. */
+  /** For documents. `names`: one per line. `dates`: offset of rows × f32 years, or 0 if there are none. */
   readonly names: string;
   readonly dates: number;
   /** For samples: the names of their groups, by line. */
@@ -355,7 +354,7 @@ export type Piece = SampleBlock & {
 /** Facts of the columns of some lines (table/records.ts), and their texts. */
 export type ChunkProfile = {
   readonly facts: Uint8Array;
-  /** Texts, a line each, and for each its column and how often it stands there. */
+  /** Distinct texts, one per line. `places` has each text's column, and its count in that column. */
   readonly texts: string;
   readonly places: Int32Array;
   /** By column, the first text that is not a number, and its line as in a violation. */
@@ -386,7 +385,7 @@ export type ParseResult = {
   readonly broken: number;
   /** Number of rows that mirror an entry of the file. */
   readonly mirrored: number;
-  /** Bits for cells that are not read literally, as the kernel defines them. */
+  /** Bit flags, defined by the kernel, for the kinds of cells that were not read literally. */
   readonly notes: number;
   /** Every value is an integer in 0..255. */
   readonly bytesOnly: boolean;
@@ -395,7 +394,7 @@ export type ParseResult = {
   readonly left?: Violation;
   readonly violation?: Violation;
 };
-/** An error without a place in a text: an unreadable file, full memory. */
+/** An error without a line and column: an unreadable file, full memory. */
 export type Failure = {
   readonly kind: 'failure';
   readonly code: ErrorCode;
@@ -407,21 +406,21 @@ export type Failure = {
 type Results = {
   readonly probe:
     | { readonly kind: 'probe'; readonly probe: Probe }
-    /** A file that no parser reads before it is opened. */
+    /** A file that an `open` task must unwrap before it can be parsed. */
     | ({ readonly kind: 'wrapped' } & Wrapped);
   readonly open: Opened;
   readonly parse: ParseResult;
-  /** Place of the rows; 0 if the file ends before them. */
+  /** Offset of the rows; 0 if the file ends before them. */
   readonly images: number;
   /** The shape of each file; null for a file that is not an image. */
   readonly measure: readonly (ImageShape | null)[];
-  /** For each file the reason why it has no row; '' if it has one. */
+  /** For each file, why it could not be decoded; '' on success. */
   readonly decode: readonly string[];
   readonly rows: readonly Readonly<Record<'rows' | 'first' | 'nonzeros' | 'rowStart', number>>[];
-  /** Answers of the steps; 0 for those without one. */
+  /** Return values of the steps; 0 for a step that returns nothing. */
   readonly steps: readonly number[];
   readonly pairs: Paired | 'refused';
-  /** Addresses of the tables. `entries`: place of the i32 that the lines became. */
+  /** Addresses of the tables. `entries`: offset of an i32 for each line, its entry in the table. */
   readonly lexicon: number;
   readonly known: number;
   readonly ids: { readonly table: number; readonly entries: number };

@@ -1,4 +1,4 @@
-// The header of a safetensors file, checked, and tensors by their names.
+// Parses and validates the header of a safetensors file, and looks up tensors by name.
 import { SystemError } from '../base/errors.ts';
 
 export type TensorValues = Float32Array | Int32Array | Uint8Array;
@@ -10,7 +10,7 @@ export type NamedTensor = {
   readonly values: TensorValues;
 };
 
-/** Arrays by the format's names of types. */
+/** Typed array classes, keyed by safetensors dtype. */
 export const tensorTypes = { F32: Float32Array, I32: Int32Array, U8: Uint8Array } as const;
 export type TensorType = keyof typeof tensorTypes;
 
@@ -27,7 +27,7 @@ export function bytesOf(tensor: Sized): number {
   return rows * rowBytes;
 }
 
-/** A tensor whose `count` values begin at byte `from` behind the header. */
+/** A tensor whose `count` values begin at byte `from` after the header. */
 export type TensorEntry = Pick<NamedTensor, 'name' | 'shape'> & {
   readonly type: TensorType;
   readonly from: number;
@@ -62,7 +62,7 @@ function entryOf(
   throw broken(path, `${rule}, found ${JSON.stringify(entry)}`);
 }
 
-/** The tensors of a header; `bytes`: number of bytes behind it. @throws ERR_CHECKPOINT */
+/** The tensors of a header; `bytes`: number of bytes after it. @throws ERR_CHECKPOINT */
 export function readHeader(path: string, text: string, bytes: number): readonly TensorEntry[] {
   let header: Record<string, Entry> | null = null;
   try {

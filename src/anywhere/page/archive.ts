@@ -46,7 +46,7 @@ export async function gunzip(bytes: Uint8Array): Promise<Uint8Array> {
   return joined(pieces, Uint8Array);
 }
 
-/** @throws RangeError if it is no zip file */
+/** @throws RangeError if it is not a zip file */
 export function archiveOf(bytes: Uint8Array): Archive {
   const entries = entriesOf(bytes);
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);

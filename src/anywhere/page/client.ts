@@ -1,4 +1,4 @@
-// The page of a model: takes a table, and shows and saves predictions. The model is in the page, which asks no server.
+// Script of a model's page: takes a table, and shows and saves predictions. The model is embedded; there is no server.
 import { byId } from '../../base/page/dom.ts';
 import { wantedIn } from '../../judging/wanted.ts';
 import type { Schema } from '../../data/table/schema.ts';

@@ -1,5 +1,4 @@
-// Files that a page saves, and tables that it gets: from its field `file`, dropped on it, or pasted as cells of a
-// spreadsheet.
+// A page's downloads and table input. A table comes from the `file` input, by drag and drop, or pasted as cells.
 import { byId } from '../../base/page/dom.ts';
 import type { GivenTable } from './separated.ts';
 

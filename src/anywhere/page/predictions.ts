@@ -20,12 +20,12 @@ export type Table = {
   readonly rows: Lines;
 };
 
-/** Lines above the table that may be titles. */
+/** Number of leading lines searched for the header, since titles may precede it. */
 const titlesMax = 20;
 
 const listed = (names: readonly string[]) => names.map((name) => `"${name}"`).join(', ');
 
-/** A name without its capitals, blanks and signs: people write "Last login days" for last_login_days. */
+/** A name in lower case, without spaces and punctuation: people write "Last login days" for last_login_days. */
 const loose = (name: string) =>
   name
     .normalize('NFC')
@@ -39,7 +39,7 @@ function namedBy(wanted: readonly string[]): (line: readonly string[]) => readon
   const alike = new Map(keys.map((key, i) => [key, wanted[i]!]));
   return (line) => {
     const names = line.map((cell) => cell.normalize('NFC').trim());
-    // If some of the model's columns differ in signs or capitals alone, names must match exactly.
+    // If some of the model's columns differ only in punctuation or case, names must match exactly.
     if (alike.size < wanted.length) return names;
     return names.map((name) => {
       const own = known.has(name) ? name : alike.get(loose(name));
@@ -48,10 +48,7 @@ function namedBy(wanted: readonly string[]): (line: readonly string[]) => readon
   };
 }
 
-/**
- * The table in some lines: it begins with the line that has the most of the wanted names. @throws Error if one is
- * missing
- */
+/** Finds the table in `lines`. Its header is the line with the most `wanted` names. @throws Error if one is missing */
 export function tableIn(lines: Lines, wanted: readonly string[]): Table {
   const known = new Set(wanted);
   const heads = lines.slice(0, titlesMax).map(namedBy(wanted));
@@ -101,19 +98,19 @@ export function lateIn(
   });
 }
 
-/** An effect of a cell: how much lower the prediction would be if the cell was missing. */
+/** The effect of a cell: how much lower the prediction would be if the cell were missing. */
 export type Reason = { readonly column: string; readonly cell: string; readonly effect: number };
 
 /** A model, and the class of interest. */
 export type Asked = {
   readonly model: RowModel;
-  /** Number of the class of interest, or −1. */
+  /** Index of the class of interest, or −1. */
   readonly wanted: number;
 };
 
 export type Said = {
   readonly text: string;
-  /** Probability of the class of interest; if there is none, of the predicted class. */
+  /** Probability of the class of interest, or of the predicted class if no such class is set. */
   readonly chance?: number;
   /** Low and high end of the interval, for models that have one. */
   readonly ends?: readonly [low: string, high: string];
@@ -186,7 +183,7 @@ export function reasonsOf(asked: Asked, row: Row, columns: readonly string[]): r
   return sorted.slice(0, reasonsShown).filter((own) => size(own) >= leastShare * most);
 }
 
-/** Names for the columns of predictions and chances that the table does not use already. */
+/** Headers of the prediction and probability columns. The first gets a suffix if the table has the label column. */
 export function answerNames(
   { names }: Table,
   { model, wanted }: Asked,
@@ -197,7 +194,7 @@ export function answerNames(
   return [isTaken ? `${label} (predicted)` : label, chanceName(one)];
 }
 
-/** Names for the ends of the intervals, beside the column `answer`; none if the model has no intervals. */
+/** Headers of the interval's low and high columns, derived from `answer`. Empty if the model has no intervals. */
 export const endNames = (answer: string, said: readonly Said[]): readonly string[] =>
   said.some(({ ends }) => ends) ? [`${answer} low`, `${answer} high`] : [];
 

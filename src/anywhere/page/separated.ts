@@ -1,4 +1,4 @@
-// Reads tables in a browser: separated text in the encodings of spreadsheets, workbooks, and JSON.
+// Reads tables in a browser: delimited text (in the encodings that spreadsheets write), workbooks, and JSON.
 import { isGzip, packingOf } from '../../base/packings.ts';
 import { openBook, openSheet } from '../../data/open/tables/book.ts';
 import { plainText } from '../../data/open/tables/cells.ts';
@@ -6,7 +6,7 @@ import { looksJson } from '../../data/open/tables/json-text.ts';
 import { readRecords } from '../../data/open/tables/records.ts';
 import { archiveOf, gunzip } from './archive.ts';
 
-/** A file by its name, or pasted cells. */
+/** Name and content of a file, or of pasted cells. */
 export type GivenTable = { readonly name: string; readonly bytes: Uint8Array };
 export type Lines = readonly (readonly string[])[];
 
@@ -47,7 +47,7 @@ function decoded(bytes: Uint8Array): string {
   }
 }
 
-/** The delimiter that splits the text into most of the known names, and among equals into most cells. */
+/** The delimiter that yields the most known column names. Ties go to the one that yields the most cells. */
 export function delimiterOf(text: string, names: ReadonlySet<string>): string {
   const found = delimiters.map((delimiter) => {
     const lines = cellsOf(text.slice(0, beginning), delimiter);
@@ -82,8 +82,8 @@ async function recordLines(path: string, text: string): Promise<Lines> {
 }
 
 /**
- * The lines of a workbook or of JSON, or the text of a file whose cells are separated. @throws RangeError for a zip
- * file that is no workbook, Error for other packed files
+ * The lines of a workbook or of JSON, or the text of a delimited file.
+ * @throws RangeError for a zip file that is not a workbook, Error for compressed formats other than gzip
  */
 export async function linesOrText({ name, bytes }: GivenTable): Promise<Lines | string> {
   if (isGzip(bytes)) return linesOrText({ name, bytes: await gunzip(bytes) });

@@ -1,17 +1,17 @@
-// A table of many rows on a page: a press on a heading sorts it, and a button shows more rows.
+// A table of many rows on a page: a click on a heading sorts it, and a button shows more rows.
 import { h } from '../../base/page/dom.ts';
 
 export type Column = {
   readonly name: string;
   readonly class?: string;
   text(row: number): string;
-  /** Numbers or texts of the rows, by which the column sorts them; absent if it cannot. */
+  /** The sort key of each row. Absent if the column is not sortable. */
   readonly values?: readonly number[] | readonly string[];
 };
 
 export type SortedTable = {
   readonly parts: readonly HTMLElement[];
-  /** Numbers of all rows in their present order. */
+  /** Indices of all rows in their current order. */
   order(): readonly number[];
 };
 
@@ -19,7 +19,7 @@ const { compare } = new Intl.Collator(undefined, { numeric: true });
 
 type Direction = 'ascending' | 'descending';
 
-/** Numbers of rows in the order of some values; those without one are the last. */
+/** Row indices sorted by `values`. Rows without a value come last. */
 function sorted(values: NonNullable<Column['values']>, direction: Direction): readonly number[] {
   const sign = direction === 'ascending' ? 1 : -1;
   const isEmpty = (row: number) => values[row] === '' || Number.isNaN(values[row]);
@@ -62,7 +62,7 @@ export function sortedTable(
   const heads = columns.map(({ name, values }) =>
     h('th', { scope: 'col' }, values === undefined ? name : h('button', { type: 'button' }, name)),
   );
-  /** Sorts numbers from the largest, and texts from A; another press reverses the order. */
+  /** Sorts numbers descending and texts ascending. A second click reverses the order. */
   const sortBy = (place: number) => {
     const values = columns[place]!.values!;
     const usual = typeof values[0] === 'number' ? 'descending' : 'ascending';

@@ -1,4 +1,4 @@
-// Predictions for the rows of a table, on a page: a summary, the rows with what decided each, and a file to save.
+// Shows a table's predictions on a page: a summary, each row with the cells that mattered most, and a CSV download.
 // Rows with the highest probability of the class of interest come first.
 import { button } from '../../base/page/dom.ts';
 import { countText, rowsText } from '../../judging/words.ts';
@@ -26,7 +26,7 @@ export type Shown = Asked & {
   readonly schema: Schema;
   readonly label: string;
   readonly columns: readonly string[];
-  /** Number of rows that are shown at first, and that a press of the button adds. */
+  /** Rows shown at first, and added by each click on "Show more rows". */
   readonly rowsAtOnce: number;
 };
 
@@ -100,7 +100,7 @@ function reasonText(shown: Shown, { column, cell, effect }: Reason): string {
   return `${column} ${cell} (${effect > 0 ? '+' : '−'}${size})`;
 }
 
-/** The columns of the predictions; the chances only where the model gives them. */
+/** The columns that show the predictions. Probabilities are included only if the model has them. */
 function saidColumns(shown: Shown, table: Table, said: readonly Said[]): readonly Column[] {
   const [answer, chance] = answerNames(table, shown, shown.label);
   const chances = said.map((own) => own.chance ?? NaN);
@@ -134,7 +134,7 @@ function saidColumns(shown: Shown, table: Table, said: readonly Said[]): readonl
           },
         ]
       : []),
-    // Classes are weighed by their probabilities.
+    // Effects of cells are measured on probabilities, so a classifier without them has no such column.
     ...(hasChances || !hasClasses(shown)
       ? [{ name: 'what decided', class: 'why', text: why }]
       : []),
@@ -153,10 +153,7 @@ function ownColumn({ schema }: Shown, { names, rows }: Table, at: number): Colum
   };
 }
 
-/**
- * The columns of the table around the columns of its predictions: what names a row comes first, else the number of
- * the row.
- */
+/** All columns in display order: the identifier (or the row number), the predictions, then the table's own columns. */
 function columnsOf(shown: Shown, table: Table, said: readonly Said[]): readonly Column[] {
   const { names, rows } = table;
   const used = new Set([...shown.columns, shown.label]);
@@ -191,10 +188,10 @@ export async function showPredictions(
     rowsAtOnce: shown.rowsAtOnce,
     about: 'Predictions',
   });
-  // Spreadsheets expect the decimal sign of the user's country. Numbers in the browser show this sign.
+  // Spreadsheets expect the decimal sign of the user's locale, so take it from a formatted number.
   const wanted = (0.5).toLocaleString().includes(',') ? ',' : '.';
   const decimal = [shown.schema.decimal, wanted] as const;
-  // Spreadsheets need the mark at the beginning to see UTF-8.
+  // Spreadsheets need the byte order mark to detect UTF-8.
   const file = () => `\ufeff${csvOf(table, said, { heads, order: order(), decimal })}`;
   const save = () => download('predictions.csv', 'text/csv', file());
   place.replaceChildren(button({ class: 'main' }, save, 'Save as CSV'), ...parts);

@@ -1,5 +1,5 @@
-// The frame of every chart: title, axes with units, and a plot that draws in these units. Colours and type come from
-// the page (chart.css), so that a chart is right on light and on dark paper, and in print.
+// The frame of every chart: title, axes with units, and a plot that draws in these units. Colours and fonts come from
+// the page (chart.css), so that a chart works in light mode, in dark mode and in print.
 //
 //   title                      a chart is 400 units wide: about a pixel each, from a phone up to a column
 //   y, with its unit
@@ -22,7 +22,7 @@ export function element(name: string, attributes: Attributes, ...inside: string[
 
 export const textAt = (at: Attributes, said: string) => element('text', at, escaped(said));
 
-/** The line of a series beside its name; `look`: its class. */
+/** The sample line of a series in a legend. `look`: its CSS class. */
 export function lineKey(look: string): string {
   const line = element('path', { class: `line ${look}`, d: 'M2 4h22' });
   return element('svg', { class: 'key', viewBox: '0 0 26 8', 'aria-hidden': 'true' }, line);
@@ -42,12 +42,12 @@ type Box = Readonly<Record<'width' | 'height' | 'left' | 'right' | 'top' | 'bott
 
 const usual: Box = { width: 400, height: 268, left: 50, right: 390, top: 44, bottom: 226 };
 
-/** A place in the units of the axes. */
+/** A point in the units of the axes. */
 export type Point = readonly [x: number, y: number];
 
 /** The area between two axes. */
 export function plotOf({ x, y }: Axes, box = usual) {
-  /** Places of shares of the axes. */
+  /** `across` and `up` map a fraction of the x or y axis to an SVG coordinate. */
   const across = (share: number) => box.left + share * (box.right - box.left);
   const up = (share: number) => box.bottom - share * (box.bottom - box.top);
   const placeOf = ([a, b]: Point): Point => [across(x.scale.place(a)), up(y.scale.place(b))];
@@ -59,7 +59,7 @@ export function plotOf({ x, y }: Axes, box = usual) {
       const [[x1, y1], [x2, y2]] = [placeOf(from), placeOf(to)];
       return element('line', { class: name, x1, y1, x2, y2 });
     },
-    /** A line through all points, which `isClosed` makes an area. */
+    /** A line through all points. With `isClosed`, a polygon. */
     path(name: string, points: readonly Point[], isClosed = false): string {
       const places = points
         .map(placeOf)
@@ -76,7 +76,7 @@ export function plotOf({ x, y }: Axes, box = usual) {
 /** Width of a digit beside an axis. */
 const digitWidth = 7;
 
-/** The numbers below an axis; every second one where all of them would touch. */
+/** Tick labels of the x axis. If they would overlap, every second one is dropped. */
 function ticksBelow({ ticks }: Scale, across: (share: number) => number) {
   const all = ticks.map(({ place, text }) => {
     // The first and the last number stay within the axis, clear of the numbers of the other axis.

@@ -1,11 +1,11 @@
-// Positions on an axis, as shares of its length, and the numbers beside it.
+// Axis scales: map values to fractions of the axis length, and choose the ticks.
 
 type Tick = { readonly place: number; readonly text: string };
 
 export type Scale = {
   readonly from: number;
   readonly to: number;
-  /** 0 at the beginning of the axis, 1 at its end; values beyond are moved to the ends. */
+  /** 0 at the beginning of the axis, 1 at its end; values beyond are clamped. */
   place(value: number): number;
   readonly ticks: readonly Tick[];
   readonly isLogarithmic?: true;
@@ -14,9 +14,9 @@ export type Scale = {
 type Domain = {
   readonly from: number;
   readonly to: number;
-  /** Most numbers beside the axis. */
+  /** Maximum number of ticks. */
   readonly ticks?: number;
-  /** Steps between the numbers, in ascending order: 1, 2 or 5 times a power of ten by default. */
+  /** Allowed steps between ticks, in ascending order: 1, 2 or 5 times a power of ten by default. */
   readonly steps?: readonly number[];
   readonly text?: (value: number) => string;
 };
@@ -35,7 +35,7 @@ function stepOf(length: number, ticks: number): number {
 
 /** Linear axis from the last step at or before `from` to the first at or beyond `to`. */
 export function linear({ from, to, ticks = 5, steps = [], text = tickText }: Domain): Scale {
-  // An axis of equal values has a length, too.
+  // If all values are equal, the axis still needs a nonzero length.
   const length = to > from ? to - from : Math.abs(to) || 1;
   const step = steps.find((one) => one >= (length / ticks) * 0.999) ?? stepOf(length, ticks);
   const low = Math.floor(from / step + 1e-6);
@@ -48,7 +48,7 @@ export function linear({ from, to, ticks = 5, steps = [], text = tickText }: Dom
   return { from: low * step, to: high * step, place, ticks: named };
 }
 
-/** Powers of ten, of many only some; if these are few, also 2 and 5 times these. */
+/** Ticks at powers of ten. A wide range skips some powers; a narrow one adds 2 and 5 times each power. */
 function decades(low: number, high: number): readonly number[] {
   const times = high - low < 2.5 ? [1, 2, 5] : [1];
   const every = Math.max(1, Math.ceil((high - low) / 8));
@@ -59,7 +59,7 @@ function decades(low: number, high: number): readonly number[] {
   );
 }
 
-/** `at`: the numbers beside the axis. */
+/** `at`: the values of the ticks. */
 export function logarithmic({ from, to, text = tickText }: Domain, at?: readonly number[]): Scale {
   const [low, high] = [Math.log10(from), Math.log10(to)];
   const place = (value: number) => within((Math.log10(value) - low) / (high - low || 1));

@@ -1,5 +1,5 @@
-// A page as one HTML file with its markup, style, script and data. Its policy lets the browser use that one style
-// and run that one script, and fetch nothing.
+// A page as one HTML file with its markup, style, script and data. Its Content-Security-Policy allows only that
+// style and that script, and no fetches.
 import { createHash } from 'node:crypto';
 import { escaped } from './escaped.ts';
 
@@ -45,7 +45,7 @@ export function tableOf(
 <tbody>${body.join('\n')}</tbody></table></div>`;
 }
 
-/** JSON that is safe inside HTML: `<` occurs only in strings, where it may be \u003c. */
+/** JSON that is safe inside HTML: `<` occurs only in strings, where it can be escaped as \u003c. */
 const json = (data: unknown) => JSON.stringify(data).replaceAll('<', '\\u003c');
 
 const hashOf = (text: string) => `'sha256-${createHash('sha256').update(text).digest('base64')}'`;

@@ -1,4 +1,4 @@
-// A file of a page as text: build/page-text.mjs bundles and minifies scripts, and minifies styles, while bundling.
+// A `?page` import gives a page's script or style sheet as a string. build/page-text.mjs bundles and minifies it.
 declare module '*?page' {
   export const text: string;
 }

@@ -55,11 +55,11 @@ export type Line = {
 
 /** A command line, read by the options of its command. */
 export type Typed<O extends Options = Options> = {
-  /** Arguments that are no options: files, folders, names. */
+  /** Positional arguments: files, folders, names. */
   readonly words: readonly string[];
   /** Values of the command's own options, with their defaults. */
   readonly options: ValuesOf<O>;
-  /** Values that were typed, also of the options in its groups. */
+  /** The values that the user typed, without defaults. Includes the options of the command's groups. */
   readonly given: Given;
   /** Beginning of the command line, for messages: `perpetuum predict`. */
   readonly context: string;
@@ -67,7 +67,7 @@ export type Typed<O extends Options = Options> = {
   readonly line: string;
 };
 
-/** A command whose options and other arguments stand in any order. */
+/** Defines a command whose options and positional arguments may come in any order. */
 export const command = <O extends Options>({
   options,
   read,
@@ -131,7 +131,7 @@ export const writing = <Asked extends object>(
     };
   });
 
-/** `train`: the style that the command behind `--` asks for. */
+/** The output flags. `train`: the flags of the train command after `--`, which apply too. */
 export function viewOf(given: Given, train?: View): View {
   const has = (name: string) => given[name] === true;
   return {
@@ -143,11 +143,11 @@ export function viewOf(given: Given, train?: View): View {
   };
 }
 
-/** Milliseconds of an option with seconds. */
+/** Converts an option's seconds to milliseconds. */
 export const msOf = (seconds: Given[string]): number | undefined =>
   typeof seconds === 'number' ? seconds * 1000 : undefined;
 
-/** Warns of typed options among `names`, which have no effect. `why`: the reason, such as `without --page`. */
+/** A warning that the typed options among `names` have no effect. `why`: the reason, such as `without --page`. */
 export function idleTexts(given: Given, names: readonly string[], why: string): readonly string[] {
   const idle = names.filter((name) => given[name] !== undefined);
   return idle.length === 0

@@ -1,4 +1,4 @@
-// perpetuum convert: converts saved models for other programs, and models of these programs.
+// perpetuum convert: exports saved models to the formats of other programs, and imports models from them.
 import { command, jobRequest } from './command.ts';
 import { deadline, json } from './train-options.ts';
 import { usage } from './values.ts';

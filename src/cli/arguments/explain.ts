@@ -1,4 +1,4 @@
-// perpetuum explain: what decides in a saved model.
+// perpetuum explain: shows which columns drive the predictions of a saved model.
 import { integer } from '../../models/contract/options.ts';
 import { command, idleTexts, jobRequest } from './command.ts';
 import { idleInput, inputGroups, inputOf, meansOf, savedModel, typedInput } from './input.ts';
@@ -44,7 +44,7 @@ export const explain = command({
   groups: inputGroups,
   read({ words, given, context, line }) {
     const model = savedModel(words, context);
-    // Without a title or a number of columns, the model decides.
+    // Typed values only: the defaults of --title and --show depend on the model.
     const { row, rows, show, page: file, title, class: label } = typedIn(options, given);
     const alone = row === undefined ? rows && `--rows ${rows}` : `--row ${row}`;
     if (alone !== undefined && model.data.length === 0) {

@@ -11,7 +11,7 @@ import { commonOptions, type CommandOption, type OptionGroup } from './option.ts
 import type { ModelInfo } from './request.ts';
 import { ofTraining, train } from './train.ts';
 
-/** Most letters of choices beside an option's name; longer lists follow its text. */
+/** Maximum length of a list of choices beside an option's name. A longer list follows the option's help text. */
 const choicesMax = 45;
 
 const areLong = (choices: readonly string[]) => choices.join('|').length > choicesMax;
@@ -26,7 +26,7 @@ export function spelling(option: CommandOption): string {
     case 'switch':
       return long;
     case 'boolean':
-      // Rules that always hold are left out.
+      // `--no-…` is left out if the option is always off by default.
       return option.default === false && option.defaultText === undefined
         ? long
         : `${long}, --no-${name}`;
@@ -81,14 +81,14 @@ const narrowest = 60;
 const allOptions = 'All options: ';
 const common: OptionGroup = { title: 'Options of all commands', options: commonOptions };
 
-/** A part of a page: a line, and a list below it. */
+/** A section of a help page: a title, and a list below it. */
 type Section = {
   readonly title?: string;
   readonly list: readonly Meaning[];
   readonly note?: string;
 };
 
-/** Lists of one page; their texts begin in the same column. */
+/** Formats the sections of one page, with all descriptions aligned in the same column. */
 function sectionsText(sections: readonly Section[], width: number): string {
   const names = sections.flatMap(({ list }) => list.map(([name]) => name));
   const at = textsBegin(names);
@@ -222,7 +222,7 @@ function trainHelp({ models, all }: HelpTopic, width: number): string {
   ].join('');
 }
 
-/** Options of every training by name, in the order of the names. */
+/** Help entries for the named options, in the order of `names`. */
 function meaningsOf(
   names: readonly string[] = [],
   options: readonly CommandOption[] = ofTraining,

@@ -26,7 +26,7 @@ const label = text('COLUMN', 'column to predict, by name or number; several with
   defaultText: 'the last',
 });
 
-/** Use and types of a table's columns, if the reader should not detect them. */
+/** Options that override which columns of a table are used, and their detected types. */
 const columnOptions = {
   drop: texts('A,B', 'columns to leave out'),
   columns: texts('A,B', 'the only columns to learn from'),
@@ -153,13 +153,13 @@ export function inputOf(given: Given): InputOptions {
 
 const inputNames = inputGroups.flatMap(({ options }) => options.map(({ name }) => name));
 
-/** Names of the typed options for reading data. A warning names the options that a saved model ignores. */
+/** Names of the input options that the user gave, so that the job can warn if the saved model ignores any. */
 export function typedInput(given: Given): { readonly typed?: readonly string[] } {
   const typed = inputNames.filter((name) => given[name] !== undefined);
   return typed.length === 0 ? {} : { typed };
 }
 
-/** Warns of options for reading data without a file to read. --label is left out: it may name one of several targets. */
+/** Warns if input options are given without a file. --label is exempt: it may select one of several targets. */
 export const idleInput = (given: Given, data: readonly string[]): readonly string[] =>
   data.length > 0
     ? []
@@ -186,8 +186,8 @@ export function checkData(data: readonly string[], context: string): readonly st
 }
 
 /**
- * Threads of a job that reads `files`, and the part of --memory that is left for data and model. Without --threads
- * their number follows from the files.
+ * The thread count of a job that reads `files`, and the part of --memory that is left for data and model. Without
+ * --threads, the count depends on the size of the files.
  */
 export function meansOf(
   { threads: asked, memory: text }: Given,

@@ -1,4 +1,4 @@
-// Options of a training for the evaluation of its model: held-back rows, and costs of mistakes.
+// Options of a training for the evaluation of its model: held-out rows, and costs of mistakes.
 import type { TrainJob } from '../../jobs/job.ts';
 import type { Costs } from '../../judging/operating-point.ts';
 import { integer, number } from '../../models/contract/options.ts';
@@ -60,7 +60,7 @@ function costsOf(typed: string): Costs {
   return { missed, falseAlarm };
 }
 
-/** Rows that are held back because the command asks for it; undefined if it does not. */
+/** The held-out split that --test N%, --cross-validate or --cost asks for; undefined without them. */
 function askedOf({ test, crossValidate: folds, cost }: Judging): TrainJob['heldBack'] {
   const shares = test.flatMap((word) => shareOf(word) ?? []);
   const [share] = shares;
@@ -85,8 +85,8 @@ function askedOf({ test, crossValidate: folds, cost }: Judging): TrainJob['heldB
 }
 
 /**
- * The rows that a model is evaluated on: the requested ones; by default, if a person reads the result or the command says
- * which rows belong together, a part of the training data.
+ * Chooses the rows that a model is evaluated on. By default a part of the training data is held out, except with --json
+ * or --quiet. With --group or --time, it is held out even then.
  */
 export function judgingOf(
   options: Judging,

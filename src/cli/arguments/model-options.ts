@@ -8,8 +8,8 @@ import { usage } from './values.ts';
 type Options = Record<string, number | string | boolean>;
 
 /**
- * Options of a user's program, as `--name value` if it declares them, or as `--set name=value`, where numbers and
- * true/false are parsed, and everything else is text. It adds its defaults itself.
+ * Options of a user's program: `--name value` for declared ones, or `--set name=value`. With --set, numbers and
+ * true/false are parsed, and everything else is a string. The program adds its own defaults.
  */
 export function ownOptions(
   settings: readonly string[],
@@ -51,7 +51,7 @@ export function givenOptions(
   return options;
 }
 
-/** True if columns are scaled to count alike: the default, unless a penalty is given, which is in the units of columns. */
+/** True if --standardize is turned on by default. It is not with --lambda, which refers to the unscaled columns. */
 export function areAlike(
   { options }: { readonly options: readonly OptionSpec[] },
   given: Given,
@@ -59,7 +59,7 @@ export function areAlike(
   const isOption = options.some(({ name, default: usual }) => {
     return name === 'standardize' && usual === false;
   });
-  // With --kernel rbf, weights belong to rows, so the penalty has no units of columns.
+  // With --kernel rbf, weights belong to rows, so the penalty does not depend on the columns' units.
   const isInUnits = given['lambda'] !== undefined && given['kernel'] !== 'rbf';
   return isOption && given['standardize'] === undefined && !isInUnits;
 }

@@ -1,5 +1,5 @@
-// Options of commands as data, by their names in programs: `joinTimeout` is --join-timeout. The parser reads them, the
-// help prints them, and the types of their values follow.
+// Command options as data, keyed by camelCase name: `joinTimeout` is --join-timeout. The parser, the help and the
+// types of the values are all derived from these tables.
 import { onCommandLine, type OptionSpec } from '../../models/contract/options.ts';
 
 export type CommandOption = Omit<OptionSpec, 'type'> & {
@@ -8,11 +8,11 @@ export type CommandOption = Omit<OptionSpec, 'type'> & {
   /** May be given several times; its value is a list. */
   readonly repeatable?: true;
   readonly short?: string;
-  /** Value of the option without an argument; then only a number after it is its argument. */
+  /** The value if no argument is given. A numeric option takes a following integer; a text option needs `=VALUE`. */
   readonly alone?: number | string;
 };
 
-/** Options for one question; `--help all` shows them together. */
+/** Related options; `--help all` shows them together. */
 export type OptionGroup = {
   readonly title: string;
   readonly options: readonly CommandOption[];
@@ -23,7 +23,7 @@ export type Options = Readonly<Record<string, Omit<CommandOption, 'name'>>>;
 
 type Value = number | string | boolean | readonly string[];
 
-/** The values that were typed, by the names of their options on the command line. */
+/** The values that were typed, keyed by the options' command-line names. */
 export type Given = Readonly<Record<string, Value | undefined>>;
 
 /** Values of all options: the given ones, and defaults for the others. */
@@ -44,7 +44,7 @@ type TypedOf<O extends Options> = {
   readonly [Name in keyof O]?: Exclude<ValuesOf<O>[Name], undefined>;
 };
 
-/** The values that were typed, by the names of their options in programs. */
+/** The values that were typed, keyed by the options' camelCase names. */
 export const typedIn = <O extends Options>(options: O, given: Given): TypedOf<O> =>
   Object.fromEntries(
     Object.keys(options).flatMap((name) => {
@@ -97,7 +97,7 @@ export const commonOptions = named({
   version: flag('the version'),
 });
 
-/** Options that people expect, and what takes their place. */
+/** Options that do not exist but that users try, and the advice to give instead. */
 export const takenBy: Readonly<Record<string, string>> = {
   slurm: 'under srun, perpetuum train joins by itself',
   kubernetes: 'perpetuum launch --kubernetes N -- train … prints a manifest',

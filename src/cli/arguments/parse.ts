@@ -1,4 +1,4 @@
-// Converts the command line to a Request, the configuration of everything below, and checks it once.
+// Converts the command line to a Request, which configures all later steps, and validates it once.
 import { didYouMean } from '../../base/suggest.ts';
 import type { Command, Request } from './command.ts';
 import { commandNames, commands, groupsOf } from './commands.ts';

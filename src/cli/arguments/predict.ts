@@ -1,4 +1,4 @@
-// perpetuum predict and perpetuum evaluate: a saved model on rows.
+// perpetuum predict and perpetuum evaluate: apply a saved model to rows.
 import { byData, choice } from '../../models/contract/options.ts';
 import { listed } from '../../models/contract/unused.ts';
 import { command, idleTexts, jobRequest, writing, type Request, type Typed } from './command.ts';
@@ -20,7 +20,7 @@ function rowsOf({ words, given, context }: Typed) {
   };
 }
 
-/** A page that predicts in place of the command. */
+/** The request for `predict --page`: writes an HTML page that predicts in the browser. */
 function pageRequest(
   typed: Typed,
   asked: { readonly file: string; readonly title: string | undefined; readonly isSure: boolean },

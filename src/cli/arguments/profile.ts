@@ -1,4 +1,4 @@
-// perpetuum profile: kernels by themselves, or the run of a training after `--`.
+// perpetuum profile: times kernels in isolation, or profiles the training command after `--`.
 import { own, viewOf, type Command, type Request } from './command.ts';
 import { flag, named, text, texts, valuesOf, type ValuesOf } from './option.ts';
 import type { JobRequest } from './request.ts';
@@ -30,7 +30,7 @@ export type OwnKernelRequest = Pick<Asked, 'watch' | 'json' | 'against'> & {
   readonly names: readonly string[];
   /** Descriptions of arguments, by name. */
   readonly notes: ReadonlyMap<string, string>;
-  /** Share by which a kernel may be slower than `against`; else the command fails. */
+  /** The command fails if a kernel is slower than `against` by more than this fraction. */
   readonly failAbove: number | undefined;
   readonly noColor: boolean;
 };
@@ -114,7 +114,7 @@ export const profile: Command = {
       if (!['train', 'launch'].includes(line[0]!)) {
         throw usage(`${context} profiles train and launch, got "${line[0]}"`, example);
       }
-      /** The training with profiling; options before it count for both. */
+      /** Turns profiling on. Output flags given before `--` apply to the training too. */
       const profiled = <T extends JobRequest>(train: T): T => ({
         ...train,
         view: viewOf(given, train.view),

@@ -1,4 +1,4 @@
-// perpetuum recommend: what users would like best.
+// perpetuum recommend: the top items for a user, or the items most similar to an item.
 import { limits } from '../../base/limits.ts';
 import { integer } from '../../models/contract/options.ts';
 import { command, idleTexts, jobRequest } from './command.ts';
@@ -68,7 +68,7 @@ export const recommend = command({
     if (items!.length > 0 && ofUsers.length > 0) {
       throw usage('--item stands without --user, --ratings and --exclude-known', other);
     }
-    // --user and --item are names of columns where the data of a training is read.
+    // `inputOf` would take --user and --item for column names, as in `train`, so they are removed.
     const { user: _, item: __, ...reading } = given;
     const job = {
       command: 'recommend',

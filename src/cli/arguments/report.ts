@@ -1,4 +1,4 @@
-// perpetuum report: the place of its page, and the size of its measurements.
+// perpetuum report: measures the claims of the papers on this machine, and writes a page of figures.
 import { limits } from '../../base/limits.ts';
 import { figureNames, type FigureName } from '../../report/figure.ts';
 import { command, msOf, noWords, own } from './command.ts';

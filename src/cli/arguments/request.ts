@@ -20,15 +20,15 @@ export type View = {
   readonly noColor: boolean;
 };
 
-/** Listeners of a training besides the terminal. */
+/** Where a training's progress goes besides the terminal: log, dashboard and profile. */
 export type WatchRequest = {
   /** Folder for the log of the run. */
   readonly log?: string;
   /** Port of the dashboard; 0: a free one. */
   readonly dashboard?: number;
-  /** File that keeps the token of its address. */
+  /** File that stores the token in the dashboard's URL. */
   readonly tokenFile?: string;
-  /** A listener of the command itself. */
+  /** An extra listener, set by the calling command. */
   readonly also?: LineListener;
   /** Folder for the files of a profile. */
   readonly profile?: string;
@@ -37,13 +37,13 @@ export type WatchRequest = {
 export type JobRequest = {
   readonly kind: 'job';
   readonly job: Job;
-  /** For a training: its place among other hosts, and --threads if it was given. */
+  /** For a training: how it joins other hosts. `threads` is the value of --threads, if it was given. */
   readonly join?: JoinOptions;
   readonly threads: number | undefined;
   readonly watch?: WatchRequest;
   readonly deadlineMs: number | undefined;
   readonly view: View;
-  /** Warnings of options without effect. */
+  /** Warnings about options that have no effect. */
   readonly warnings?: readonly string[];
 };
 
@@ -51,7 +51,7 @@ export type TrainingRequest = JobRequest & { readonly job: TrainJob };
 
 /** The hosts of perpetuum launch, and how they are started. */
 export type Launch = {
-  /** The place of the hosts: this machine, a list, a file, or a Kubernetes cluster. */
+  /** Where the hosts come from: this machine, a list, a file, or a Kubernetes cluster. */
   readonly hosts:
     | { readonly kind: 'local'; readonly size: number }
     | { readonly kind: 'list'; readonly text: string }
@@ -68,7 +68,7 @@ export type Launch = {
   readonly insecure: boolean;
   readonly ssh: string;
   readonly dryRun: boolean;
-  /** Default: some if there are checkpoints or spare hosts, else none. */
+  /** Default: `limits.restartsDefault` if there are checkpoints or spare hosts, else 0. */
   readonly maxRestarts?: number | undefined;
   /** Number of spare hosts: the last ones of the list, which take the places of lost ones. */
   readonly spares?: number | undefined;

@@ -1,4 +1,4 @@
-// Commands about trainings, from this machine's list of runs or from a log.
+// Commands that inspect trainings: status and why read this machine's list of runs; view, diff and rerun read logs.
 import { command, msOf, noWords, onlyWord, own, viewOf } from './command.ts';
 import { flag, text } from './option.ts';
 import type { View } from './request.ts';

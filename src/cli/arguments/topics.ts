@@ -39,7 +39,7 @@ export const topics = command({
   groups: inputGroups,
   read({ words, options, given, context }) {
     const { page: file, title, coherence, words: most, show, topic } = options;
-    // The default order is not passed on, because models with a single order warn of other orders.
+    // Pass --by only if it was typed. Otherwise a model that supports a single order would warn about the default.
     const by = given['by'] === undefined ? undefined : options.by;
     const model = savedModel(words, context, { by: 'train lda' });
     const job = {

@@ -1,4 +1,4 @@
-// Commands in front of a training command: `perpetuum launch … -- train …`.
+// Commands that wrap a training command: `perpetuum launch … -- train …`.
 import type { Command, Request, Typed } from './command.ts';
 import { viewOf } from './command.ts';
 import { named, valuesOf, type Options } from './option.ts';
@@ -7,7 +7,7 @@ import { firstPositional, readArguments, usage, type Grammar } from './values.ts
 
 /**
  * Splits the arguments at `--`; `rest` is the command after it. PowerShell removes the dashes for commands that npm
- * installed: then the training begins with the first word that is no option. @throws ERR_CONFIG
+ * installed: then the training begins with the first positional argument. @throws ERR_CONFIG
  */
 function split(args: readonly string[], grammar: Grammar) {
   const dashes = args.indexOf('--');
@@ -16,7 +16,7 @@ function split(args: readonly string[], grammar: Grammar) {
   return { before: args.slice(0, end), rest: args.slice(dashes < 0 ? end : dashes + 1) };
 }
 
-/** Options that `by` sets must not be given again after `--`. @throws ERR_CONFIG */
+/** Options that the wrapping command `by` sets must not be given again after `--`. @throws ERR_CONFIG */
 function checkTrainLine({ join }: TrainingRequest, by: string): void {
   const given = [
     join?.rank !== undefined && '--host-rank',
@@ -32,7 +32,7 @@ function checkTrainLine({ join }: TrainingRequest, by: string): void {
   }
 }
 
-/** A command whose own options stand before the training. */
+/** Defines a command whose own options come before `-- train …`. */
 export const commandBefore = <O extends Options>({
   options,
   verb,
@@ -45,7 +45,7 @@ export const commandBefore = <O extends Options>({
   /** Verb for messages about the training: launches, simulates. */
   readonly verb: string;
   readonly example: string;
-  /** Advice if another command follows. */
+  /** Advice for the error if the wrapped command is not `train`. */
   readonly otherwise?: string;
   /** `rest`: the training as it was typed. */
   readonly read: (

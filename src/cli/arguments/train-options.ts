@@ -1,4 +1,4 @@
-// The options of a training, by the question that they answer; other commands share some of them.
+// The options of a training, grouped by topic. Other commands share some of them.
 import { limits } from '../../base/limits.ts';
 import { choice, integer, number } from '../../models/contract/options.ts';
 import { runTable } from '../../models/contract/run-options.ts';
@@ -11,7 +11,7 @@ export const threads = integer('worker threads', {
   max: limits.workersMax,
 });
 
-// setTimeout takes 31 bits of milliseconds.
+// The maximum keeps the delay below setTimeout's limit of 2^31 ms.
 const seconds = { above: 0, max: 2_000_000, placeholder: 'SECONDS' };
 
 export const deadline = number('stop after this time, with exit code 124', seconds);
@@ -31,7 +31,7 @@ const profile = text('[=DIR]', 'show where the time went: a table, and stacks in
   defaultText: 'not measured; alone: ./profile',
 });
 
-/** Listeners of a run besides the terminal. */
+/** Options for watching a run outside the terminal: dashboard and profile. */
 export const watchOptions = {
   dashboard: {
     ...integer('show the run on a page, for a browser on this machine', {
@@ -124,7 +124,7 @@ export const joinTimeout = number(
   { ...seconds, default: limits.joinTimeoutMs / 1000 },
 );
 
-/** Options for a host of a run that something else starts. */
+/** Options for a host that an external launcher starts. */
 const joining = {
   hostRank: integer('rank of this host, from 0', {
     min: 0,

@@ -1,5 +1,5 @@
-// perpetuum train. Its options depend on MODEL, and options may stand before it. So MODEL is found first, with the
-// options of all models, and then the line is read with that model's own.
+// perpetuum train. Its options depend on MODEL, but options may come before MODEL. So a first pass finds MODEL, using
+// the options of all models. A second pass parses the line with that model's options.
 import { assert } from '../../base/assert.ts';
 import { shellText } from '../../base/format.ts';
 import { isProgramPath } from '../../base/program-path.ts';
@@ -65,7 +65,7 @@ function modelOptions(model: ModelInfo): readonly CommandOption[] {
   return model.options;
 }
 
-/** All options of a training; those of the model come first. */
+/** All options of a training, the model's first. */
 function trainLineOptions(model: ModelInfo | undefined): readonly CommandOption[] {
   const own = model === undefined ? [] : modelOptions(model);
   const taken = new Set(own.map(({ name }) => name));
@@ -106,7 +106,7 @@ function findModel(name: string, models: readonly ModelInfo[]): ModelInfo {
 
 type TrainOptions = ValuesOf<typeof trainOptions>;
 
-/** Given options that affect the training or the reading of data. */
+/** Names of the typed options that affect the training or the reading of data. */
 function typedOf({ options }: ModelInfo, given: Given): readonly string[] {
   const reading = Object.values(readingOptions).flat();
   const own = options.map(({ name }) => name);
@@ -131,7 +131,7 @@ function checkSaving(options: TrainOptions, model: string): void {
   throw usage(`--checkpoint does not go with ${alone}`, `leave out one of them`);
 }
 
-/** Listeners of a run besides the terminal; launch has some of these options, too. */
+/** Reads the options for log, dashboard and profile. `launch` has some of them, too. */
 export function watchOf(given: Given, log?: string): Pick<JobRequest, 'watch'> {
   const watch = typedIn(watchOptions, given);
   if (watch.tokenFile !== undefined && watch.dashboard === undefined) {
@@ -158,12 +158,12 @@ function modelPart({ name, model, given }: Asked, set: readonly string[]) {
   };
 }
 
-/** Options of a run that change its steps, or that are about its workers. */
+/** Options that change a run's steps or concern its workers. Any of them makes `isUsual` false. */
 const ofSteps = { ...ending, ...ofReads, partitions: true, ...watchOptions, log: true };
 
 /**
- * True for a model of the library with all defaults. The sizes of data from which threads pay are measured for such
- * trainings, so --threads is only their upper limit.
+ * True for a built-in model with default options. For such trainings, the data size from which threads pay off has been
+ * measured, so --threads is only an upper limit.
  */
 function isUsual({ name, model, given }: Asked): boolean {
   if (isProgramPath(name)) return false;
@@ -184,7 +184,7 @@ function jobOf(asked: Asked, options: TrainOptions): TrainJob {
     model: name,
     data,
     ...meansOf(given, [...data, ...judging.test]),
-    // All threads of a recorded run work, since a replay needs the same number of threads.
+    // A recorded run always uses all its threads, since a replay needs the same number of threads.
     ...(record === undefined && { byWork: given['threads'] === undefined || isUsual(asked) }),
     ...policyFrom(consistency, staleness),
     out,

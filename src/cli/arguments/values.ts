@@ -27,7 +27,7 @@ export type Grammar = {
   /** The argument that shows all options; by default `--help all`. */
   readonly help?: '--help' | '--help all';
   readonly unknownHint?: string;
-  /** Options that are missing for a reason. */
+  /** Options that deliberately do not exist, with the advice to show for each. */
   readonly missing?: Readonly<Record<string, string>>;
 };
 
@@ -141,7 +141,7 @@ export function firstPositional(args: readonly string[], grammar: Grammar): numb
   return -1;
 }
 
-/** Reads all arguments: `words` are those that are no options. @throws ERR_CONFIG for the first that violates a rule */
+/** Parses all arguments. `words` are the positional ones. @throws ERR_CONFIG for the first that violates a rule */
 export function readArguments(args: readonly string[], grammar: Grammar) {
   const words: string[] = [];
   const given: { [name: string]: Given[string] } = {};
@@ -177,7 +177,7 @@ export function readArguments(args: readonly string[], grammar: Grammar) {
 
 type Present<T> = { readonly [Name in keyof T]?: Exclude<T[Name], undefined> };
 
-/** `{ name: fields }` with the fields that are given; nothing without any. */
+/** `{ [name]: fields }` without the undefined fields, or `{}` if all are undefined. */
 export function partOf<K extends string, T extends object>(
   name: K,
   fields: T,

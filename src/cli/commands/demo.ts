@@ -1,4 +1,4 @@
-// perpetuum demo: a training on data of the package.
+// perpetuum demo: trains on example data that comes with the package.
 import { existsSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';

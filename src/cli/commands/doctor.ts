@@ -64,7 +64,7 @@ export function reclaimable(text: string): number | undefined {
   return bytes > 0 ? bytes : undefined;
 }
 
-/** Bytes left to programs, also within the limit of a container, if there is one. */
+/** Bytes available to programs. Respects a container's memory limit. */
 function availableMemory(): number {
   if (process.platform !== 'darwin') return process.availableMemory();
   try {
@@ -165,7 +165,7 @@ export async function checkTraining(train: () => Promise<string>): Promise<Check
   }
 }
 
-/** Most time for the training that `doctor` tries. */
+/** Deadline of the trial training. */
 const trialMs = 60_000;
 
 /**
@@ -209,7 +209,7 @@ export function runChecks(): readonly Check[] {
     checkRelaxed(),
     checkSharedMemory(),
     checkKernels(),
-    // Other systems than Linux lack the file, and so do kernels without huge pages.
+    // The file exists only on Linux, and only if its kernel supports huge pages.
     checkHugePages(readSystem(hugePagesPath)),
     checkDisk(),
   ];

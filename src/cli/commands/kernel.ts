@@ -1,4 +1,4 @@
-// perpetuum kernel build: compiles the kernels of a program by the same rules as those of the package.
+// perpetuum kernel build: compiles the kernels of a program by the same rules as the package's own kernels.
 import { existsSync, rmSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { compileWith, userVariants } from '../../../build/compile-kernel.mjs';

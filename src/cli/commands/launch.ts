@@ -135,14 +135,14 @@ export async function runLaunch(
 
 type Cramped = {
   readonly command: readonly string[];
-  /** `hosts` of the fault: number of processes that together have the memory that one lacks. */
+  /** The out-of-memory fault. Its `hosts` is the number of processes that the training would fit into. */
   readonly fault: Fault;
   readonly renderer: Renderer;
 };
 
 /**
- * Launches a training on this machine that one process has no memory for, and again if it asks for more processes.
- * Limits of the command count for all processes.
+ * Relaunches a training that does not fit into one process as several local processes. Retries if it then asks for
+ * more. --threads and --memory are divided among the processes, and the deadline keeps running.
  */
 export async function runSpread(
   asked: TrainingRequest,

@@ -1,4 +1,4 @@
-// perpetuum predict MODELDIR --page FILE: a page that predicts by itself, to hand over. It has the model in it.
+// perpetuum predict MODELDIR --page FILE: writes a standalone HTML page that embeds the model and predicts with it.
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -39,7 +39,7 @@ function readModel(directory: string): { readonly card: ModelCard; readonly weig
   throw new SystemError('ERR_CHECKPOINT', `${rule}: train and save the model again`);
 }
 
-/** @throws ERR_CONFIG for a model of other data than tables with names */
+/** @throws ERR_CONFIG unless the model was trained on a table with column names */
 function checkColumns(card: ModelCard, directory: string): void {
   if (canHavePage(card)) return;
   const rule = `--page: ${directory} was trained on columns without names, which a page cannot find in a table`;

@@ -28,7 +28,7 @@ function packageName(folder: string): string {
   return name.replace(/^[._-]+/, '') || templateName;
 }
 
-/** Source of this package for a project: the version from npm, or else this folder. Paths are relative to `folder`. */
+/** A project's dependency specifier for this package: its npm version, or else its path relative to `folder`. */
 function ownSource(folder: string): string {
   const near = (path: string) => `file:${relative(folder, path).replaceAll('\\', '/') || '.'}`;
   const modules = dirname(packageFolder.replace(/[\\/]$/, ''));

@@ -1,5 +1,5 @@
-// perpetuum profile kernels: times the kernels of the package one by one. perpetuum profile kernel FILE: profiles once,
-// again whenever the file is saved, or against another version.
+// perpetuum profile kernels: times the kernels of the package one by one.
+// perpetuum profile kernel FILE: profiles a user's kernel once, on every save, or against another version.
 import { existsSync, statSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import { SystemError, toFault } from '../../base/errors.ts';
@@ -18,7 +18,7 @@ import type { KernelsRequest, OwnKernelRequest } from '../arguments/profile.ts';
 import { screenOf, type Environment } from '../environment.ts';
 import { failureText } from '../render.ts';
 
-/** Interval at which files are checked for changes: editors replace files, which folder watchers report in many ways. */
+/** Polling interval for file changes. Editors replace files on save, which fs.watch reports inconsistently. */
 const lookEveryMs = 200;
 
 const changedMs = (paths: readonly string[]) =>
@@ -70,7 +70,7 @@ export async function profileKernel(
   return 0;
 }
 
-/** Profiles a file, with `watch` also each later version of it. */
+/** Profiles a file. With `watch`, profiles it again after each save. */
 async function profileVersions(request: OwnKernelRequest, environment: Environment): Promise<void> {
   const { file, watch, json } = request;
   const { streams } = environment;

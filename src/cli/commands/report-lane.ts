@@ -1,5 +1,5 @@
-// A lane of perpetuum report, in a process of its own (actors/lane.ts): receives command lines, and returns their
-// output. Trainings have no threads here, but the same results.
+// A lane is a child process of perpetuum report (actors/lane.ts). It receives command lines, and returns their output.
+// Trainings run without threads here, which does not change their results.
 import { assert } from '../../base/assert.ts';
 import { toFault } from '../../base/errors.ts';
 import type { Job } from '../../jobs/job.ts';
@@ -38,7 +38,7 @@ async function textOf(args: readonly string[]): Promise<string> {
   return text;
 }
 
-/** Serves the report, which ends this process. */
+/** Answers the parent's requests until the parent ends this process. */
 export function serveLane(): void {
   const answer = (message: FromLane) => process.send?.(message);
   process.on('message', ({ args }: ToLane) => {

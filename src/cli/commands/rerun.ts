@@ -62,7 +62,7 @@ function requestOf(
     deadlineMs,
     view,
     watch,
-    // If `launch` did not start the hosts of the first run, the program that starts them sets their places again.
+    // Left empty: if an external launcher started the first run, it sets rank and size again.
     join: joinOptions,
   };
   if (launch === undefined) return train;

@@ -37,7 +37,7 @@ export async function runStatus(
   return 0;
 }
 
-/** The run of a process, or the latest. @throws ERR_CONFIG */
+/** The run with this process id, or the latest run. @throws ERR_CONFIG */
 function find(records: readonly RunRecord[], wanted: string | undefined): RunRecord {
   const found = wanted === undefined ? records[0] : records.find(({ pid }) => `${pid}` === wanted);
   if (found !== undefined) return found;
@@ -45,7 +45,7 @@ function find(records: readonly RunRecord[], wanted: string | undefined): RunRec
   throw new SystemError('ERR_CONFIG', `${rule}\nperpetuum status lists them by their numbers`);
 }
 
-/** `run`: its process; undefined: the latest. */
+/** `run`: the run's process id, or undefined for the latest run. */
 export async function runWhy(
   { run, json }: { readonly run: string | undefined; readonly json: boolean },
   { streams }: Environment,

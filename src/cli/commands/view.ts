@@ -45,7 +45,7 @@ export async function runView(
     return 0;
   }
   const sendPage = async (response: ServerResponse) => {
-    // Includes lines that were added since: a run may still be going on.
+    // Reads the logs again for each request, since a run may still be in progress.
     const text = await pageOf(directories).catch(() => page);
     response.setHeader('content-type', 'text/html; charset=utf-8').end(text);
   };

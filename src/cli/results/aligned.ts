@@ -9,7 +9,7 @@ export const widthMax = 100;
 export const cut = (text: string, most: number) =>
   widthOf(text) > most ? `${[...text].slice(0, most - 1).join('')}…` : text;
 
-/** Least length of a shortened text. */
+/** Texts are never shortened below this length. */
 const cutLeast = 8;
 
 /** Wraps a text at `width` letters; a longer word has a line of its own. */
@@ -109,7 +109,7 @@ export function metricRows(metrics: Metrics): (readonly [string, string])[] {
 export type Look = {
   readonly width: number;
   readonly details: boolean;
-  /** Prints the result alone, without advice and without the place of files. */
+  /** Prints the result alone, without advice and without the paths of written files. */
   readonly quiet?: boolean;
   /** How this command is typed here, if not as `perpetuum`. */
   readonly program?: string | undefined;

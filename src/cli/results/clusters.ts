@@ -15,12 +15,12 @@ const cellMax = 16;
 
 const textOf = (text: string) => cut(printable(text), cellMax);
 
-/** Least distance of a centre from the mean of all rows, in standard deviations, that counts as far. */
+/** A centre counts as far if it is at least this many standard deviations from the mean of all rows. */
 const farApart = 0.8;
 const isFar = ({ apart }: CentreCell) => Math.abs(apart) >= farApart;
 const cellText = (cell: CentreCell) => `${textOf(cell.value)}${isFar(cell) ? '*' : ' '}`;
 
-/** Columns of the file, the largest differences between clusters first. */
+/** Column indices, sorted so that the columns in which clusters differ most come first. */
 function orderOf(clusters: readonly Cluster[]): readonly number[] {
   const far = (i: number) =>
     clusters.reduce((most, { centre }) => Math.max(most, Math.abs(centre[i]!.apart)), 0);

@@ -1,4 +1,4 @@
-// Warnings about a score: no better than chance, a column that contains the answer, or new rows of another kind.
+// Warnings about a score: no better than chance, a column that leaks the label, or a split that flatters the model.
 import { shellText } from '../../base/format.ts';
 import { printable } from '../../base/printable.ts';
 import type { Unseen } from '../../jobs/unseen.ts';
@@ -9,13 +9,13 @@ import { countText, headline, rowsText } from '../../judging/words.ts';
 export type Doubt = {
   /** Whole sentences. */
   readonly text: string;
-  /** The options that help, where there is a command line. */
+  /** Advice that names command-line options. Shown only on the command line. */
   readonly remedy?: string;
-  /** True if a column may contain the answer: users should leave such a column out. */
+  /** True if a column may leak the label: users should leave such a column out. */
   readonly mayTell?: true;
 };
 
-/** Warns if a score is no better than chance, or so good that a column may tell the answer. */
+/** Warns if a score is no better than chance, or so good that a column may leak the label. */
 function doubtOf({ report, others, learntFrom, folds }: Unseen, label: string): Doubt | undefined {
   if (report === undefined) return undefined;
   if (learntFrom !== undefined) {
@@ -38,9 +38,9 @@ function doubtOf({ report, others, learntFrom, folds }: Unseen, label: string): 
   };
 }
 
-/** Least number of rows of a class for judging how well it is found. */
+/** Minimum rows of a class for its recall to be meaningful. */
 const leastRare = 10;
-/** Least area under the ROC curve of a model that tells rows apart. */
+/** Minimum area under the ROC curve at which a model ranks rows usefully. */
 const leastArea = 0.7;
 
 /** Advice for a model that hardly ever predicts the rarer class of two: few rows reach a probability of one half. */
@@ -61,7 +61,7 @@ function rareDoubt(report: ClassReport, folds = 1): Doubt | undefined {
   return { text: `${found}.`, remedy: `${remedy} ${does}` };
 }
 
-/** Least ratio of the largest decile to the median at which this decile decides what is learnt. */
+/** The top decile of the target dominates the loss if it is at least this many times the median. */
 const timesMedian = 30;
 
 /** Advice where the squared errors of a few large numbers outweigh all others. */
@@ -78,7 +78,7 @@ function largeDoubt({ deciles, loss }: NumberReport, what: string): Doubt | unde
   return { text: `${found}.`, remedy };
 }
 
-/** The reason why other rows are harder to predict, which they are, and when they count. */
+/** Three parts of a warning: why a stricter split scores worse, which rows it tests, and when to rely on it. */
 function reasonOf(others: NonNullable<Unseen['others']>) {
   if (others.by === 'copies') {
     return [
@@ -101,7 +101,7 @@ function reasonOf(others: NonNullable<Unseen['others']>) {
       ];
 }
 
-/** Warns if a model is worse on other rows than on those drawn at random. */
+/** Warns if a model does worse on a split by time, by group or without duplicates than on a random split. */
 function othersDoubt({ others }: Unseen): Doubt | undefined {
   if (others === undefined) return undefined;
   const [reason, which, advice] = reasonOf(others);
@@ -129,6 +129,6 @@ export function isGuess(report: Report): boolean {
   if (report.kind === 'numbers') {
     return report.loss ? report.loss.value >= report.loss.guess : (report.r2 ?? 0) <= 0;
   }
-  // A model that finds rare classes must predict them below a probability of one half.
+  // Accuracy alone is not enough: a model may rank a rare class well, yet never give it a probability above one half.
   return isLikeGuess(report) && (report.auc ?? 0.5) < 0.6;
 }

@@ -1,4 +1,4 @@
-// Prints the vectors that a model composes rows of.
+// Prints the factors of a model, such as its principal components.
 //
 //   component   share  in all  most of
 //           0  43.1 %  43.1 %  income 0.71, age 0.52, city=Paris −0.3

@@ -1,11 +1,11 @@
-// Prints how well recommendations rank, beside those of the most popular items.
+// Prints the ranking metrics of recommendations, with the most popular items as a baseline.
 import { numberText, percentText, tableText } from '../../base/format.ts';
 import type { Metrics } from '../../models/contract/options.ts';
 
 const measures = ['Precision', 'Recall', 'Ndcg'] as const;
 const own = (measure: string) => measure.toLowerCase();
 
-/** Length of the recommendations that the metrics are about; undefined without such metrics. */
+/** The k of the top-k metrics; undefined if there are no ranking metrics. */
 function lengthOf(metrics: Metrics): number | undefined {
   const name = Object.keys(metrics).find((one) => /^popularNdcg\d+$/.test(one));
   return name === undefined ? undefined : Number(name.slice('popularNdcg'.length));

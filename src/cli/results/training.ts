@@ -59,7 +59,7 @@ function remedyText({ gap, stalled }: Pick<TrainDone, 'gap'> & { stalled: Stall 
   return gap === null ? 'give it more --passes' : 'more --passes or a larger --tolerance';
 }
 
-/** `0: 62.1 %, 1: 37.9 % of reads`; rare values at the end are combined. */
+/** `0: 62.1 %, 1: 37.9 % of reads`; lags of 5 and more are combined. */
 function stalenessText(histogram: readonly number[]): string {
   const shown = 5;
   const all = histogram.reduce((sum, count) => sum + count, 0);
@@ -127,13 +127,13 @@ function spreadText({ folds = 1, metric = '', scores = [] }: Unseen): string {
   return `Tested ${folds} times, each on another part of the rows: ${metricName(metric)} ${range.join(' to ')}.\n`;
 }
 
-/** The line that says what the mistakes cost: with --cost that counts, not the share of right answers. */
+/** The line with the cost of the mistakes. With --cost, this matters more than accuracy. */
 function costLine({ report }: Unseen, { wish }: TrainJob): string {
   const text = wish?.costs && report?.kind === 'classes' && costText(report, wish.costs);
   return text ? `${text}\n` : '';
 }
 
-/** A user's program: other commands do not apply, and its objective has its own meaning. */
+/** True for a user's program. It gets no suggested next commands, and its objective is always shown. */
 const isOwn = ({ model }: TrainJob) => isProgramPath(model);
 
 /** Metrics of the training data, if there was no test. */
@@ -149,12 +149,12 @@ function seenText(done: TrainDone, job: TrainJob): string {
   return (all.length === 0 ? '' : block(all)) + rankingText(metrics);
 }
 
-/** Metrics on held-back rows for models without labels. */
+/** Metrics on held-out rows for models without labels. */
 function unseenText({ unseen, metrics }: TrainDone): string {
   if (unseen === undefined) return '';
   const where = unseen.from === 'files' ? 'On the test data' : 'On data that it had not seen';
   const others = Object.entries(withoutRanking(unseen.metrics));
-  // Models of counts predict an order of items, whose errors from the counts mean nothing.
+  // Implicit-feedback models only rank items, so their errors against the counts are meaningless.
   const isOrder = 'ndcg10' in unseen.metrics && !('trainRmse' in metrics);
   const shown = isOrder ? [] : others;
   const rows = shown.map(([name, value]) => [metricName(name), metricText(name, value)] as const);
@@ -197,7 +197,7 @@ const nextFor: Readonly<Record<string, readonly Next[]>> = {
   ],
 };
 
-/** True for models that only their predictions explain, so that explain needs rows. */
+/** True for black-box models, which `explain` can only probe by predicting rows. */
 const needsRows = (model: string, { options }: TrainJob) =>
   model === 'dnn' || model === 'neighbours' || options['kernel'] === 'rbf';
 
@@ -292,7 +292,7 @@ export function trainingText(
   return parts.join('').replace(/^\n+/, '');
 }
 
-/** Tells how to try a model that has only been judged on the rows that it learnt from. */
+/** Suggests --test if the model has only been evaluated on its training rows. */
 function tryText(done: TrainDone, { warmStart }: TrainJob): string {
   const { unseen, metrics, learnt, topics, hosts } = done;
   const isTried = Object.keys(metrics).some((name) => /^(heldOut|outOfBag)/.test(name));

@@ -6,7 +6,7 @@
 //   ▼ 3 % · 12.50 Dr · 2°20'O                               with a sign in another form
 import { eitherNumber } from './numbers.ts';
 
-/** Words for thousands, millions and so on, in small letters, by their factors. */
+/** Words for thousands, millions and so on, in lower case, with their factors. */
 const MULTIPLES: readonly (readonly [number, string])[] = [
   [
     1e3,
@@ -28,14 +28,14 @@ const MULTIPLES: readonly (readonly [number, string])[] = [
 const factors = new Map(
   MULTIPLES.flatMap(([factor, words]) => words.split(' ').map((word) => [word, factor] as const)),
 );
-/** Units of ages in hours, for columns with several of them: 2 years, 3 weeks. */
+/** Units of age, in hours, for columns that mix units: 2 years, 3 weeks. */
 const SPANS = [
   [8766, /^(?:y|yrs?|years?|jahre?|ans?|años?|ann[io])$/i],
   [730.5, /^(?:mos?|months?|monate?|mois|mes|meses|mes[ei])$/i],
   [168, /^(?:w|wks?|weeks?|wochen?|semaines?|semanas?)$/i],
   [24, /^(?:d|days?|tage?|jours?|d[ií]as?)$/i],
 ] as const;
-/** Flags of statistics offices, alone or together, and of laboratories; and signs raised above the line. */
+/** FLAG: letter flags of statistics offices and laboratories. RAISED: trailing superscripts, arrows and (p). */
 const FLAG = /^([bcdefnprsuz]{1,3}|H{1,2}|L{1,2}|HI|LO|N|A)$/;
 const RAISED = /(?: *(?:\([a-z]{1,2}\)|[↑↓↗↘▲▼△▽]|[¹²³⁰-⁹ᵃ-ᶿ]+))+$/u;
 /** A multiple and a currency may stand together: 万円. */
@@ -44,7 +44,7 @@ const AMOUNT =
 
 /** Money in spreadsheets: $ (5) is a negative amount, and $ - is 0. */
 const ACCOUNT = /^\$ *(\(.*\)|-)$/;
-/** Numbers behind a sign that keeps spreadsheets from changing the cell, '12, or in quotes that were written twice. */
+/** Numbers with a prefix that stops spreadsheets from converting them, as in '12, or in leftover quotes. */
 const KEPT = /^['"=]([-+.,\d]+)["']?$/;
 const POWER = /^([-+]?[\d.,]+) *(?:[x×*·] *10 *(?:\^|\*\*) *|\*\^ *|d(?=[-+]))\(?([-+]?\d+)\)?$/i;
 const RAISED_POWER = /([⁻⁺]?[⁰¹²³⁴-⁹]+)$/;
@@ -53,20 +53,20 @@ const ANGLE = /^([-+]?\d{1,3})° ?([\d.]+)['′’](?: ?([\d.]+)(?:["″”]|'')
 /** Counts on web pages: 1.2M views. */
 const COUNTED =
   / (views?|plays?|likes?|followers|subscribers|reviews?|ratings?|votes?|comments?|downloads|installs)$/i;
-/** The plus behind a least number: 10,000+, 5M+. In contrast 1+ is a school grade, and 18+ may be an age. */
+/** A trailing plus for "at least": 10,000+, 5M+. In contrast 1+ is a school grade, and 18+ may be an age. */
 const AT_LEAST = /(?<=\d\d|\d[KMB])\+$/i;
 /** What sellers write beside a price: 1299:-, € 450.000 k.k., £500 ono, ab 12 €. */
 const REMARK =
   /(?<=\d):-+$|(?<=\d) *(?:k\.?k\.?|v\.o\.n\.?|VH?B|FP|o\.?[nb]\.?o\.?)$|^(?:ab|from|desde|vanaf|à partir de) +(?=\$|.*\$$)/i;
 /** Minutes for a distance: 4:25 /km */
 const PACE = /^(\d+):([0-5]\d) *(?:min)? *\/ *(?:km|mi)$/i;
-/** Hours that no kernel reads: 14.30 Uhr, 14h30. */
+/** Times of day that no kernel parses: 14.30 Uhr, 14h30. */
 const CLOCK = /^(\d+)(?:(?:[:.]([0-5]\d))? *Uhr| ?h ?([0-5]\d))$/i;
 /** Two multiples: 7억 1,000만원 */
 const TWICE = /^(\d+ ?[億亿억]) ?([\d,]+ ?[万萬만])[円元원]?$/;
 const BARE = /^[-+$ ]*\d[\d.,' ]*[$% ]*$/;
 const ARROW = /^([▲△↑])|^[▼▽↓]/;
-/** Letters behind amounts and angles: debits and credits, west and east. The first of two is negative. */
+/** Suffixes of amounts and angles: debit and credit, west and east. The first of each pair means negative. */
 const SIDES = [
   ['S', 'H'],
   ['DR', 'CR'],
@@ -147,7 +147,7 @@ export function amountIn(cell: string): Amount | undefined {
 const sideOf = (text: string) => SIDE.exec(text)?.slice(1).join('').toUpperCase();
 export const withoutSide = (text: string): string => text.replace(SIDE, '');
 
-/** The letter that makes numbers of a column negative, if all have one of two such letters; else undefined. */
+/** The suffix that means negative in a column. Undefined unless the cells use exactly one pair of SIDES. */
 export function negativeIn(cells: readonly string[]): string | undefined {
   const met = new Set(cells.map(sideOf));
   return SIDES.find((pair) => met.size === 2 && pair.every((side) => met.has(side)))?.[0];
@@ -163,6 +163,6 @@ export function amountOf(text: string, decimal: ',' | '.', negative?: string): n
   if (digits === text) return NaN;
   const value = eitherNumber(digits, decimal) * factor + (digits.startsWith('-') ? -share : share);
   const isNegative = negative !== undefined && sideOf(text) === negative;
-  // 60.7 · 1e6 is 60700000.00000001 as a product.
+  // Rounded, since 60.7 · 1e6 is 60700000.00000001 in floating point.
   return Number((isNegative ? -value : value).toPrecision(15));
 }

@@ -41,7 +41,7 @@ function zoneMinutes(zone: string): number {
   return Number(`${sign}1`) * (60 * Number(hours) + Number(minutes));
 }
 
-/** A time of day with its zone, as a share of the day; NaN for any other text. */
+/** A time of day with its zone, as a fraction of the day; NaN for any other text. */
 function clockShare(text: string): number {
   const [, h, , m, s = 0, share = '', half, zone = ''] = CLOCK.exec(text) ?? [];
   let hours = Number(h);
@@ -63,16 +63,16 @@ const withColons = (text: string) =>
 /** 4.3.2021 um 12:30 · 4 March 2021 at 12:30 */
 const TIME_MARK = /^([ \tt,:])[ \t]*(?:(?:um|at)[ \t]+)?(.*)$/is;
 
-/** The time after a date, as a share of the day: an empty text, or a time behind a blank, a T, a comma or a colon. */
+/** The time after a date, as a fraction of the day. `text` is empty, or a time after a space, T, comma or colon. */
 function timeShare(text: string): number {
-  // 2021. 3. 4. has a point behind the day.
+  // 2021. 3. 4. has a full stop after the day.
   const time = text.replace(/^\.(?!\d)/, '');
   if (time === '') return 0;
   const [, mark = '', clock = ''] = TIME_MARK.exec(time) ?? [];
   return clockShare(/t/i.test(mark) ? withColons(clock) : clock);
 }
 
-/** Separators between the parts of a date with the name of a month, and de or del; st, nd, rd or th may follow a day. */
+/** GAP: the separator in dates with a month name, including "de" and "del". DAY may end in st, nd, rd or th. */
 const GAP = '[-/.,]?[ \\t]*(?:del?[ \\t]+)?';
 const DAY = `(?<day>\\d\\d?)(?!\\d)(?:[a-z][a-ln-z](?![a-z]))?${GAP}`;
 const MONTH = `(?<month>[a-z]+)${GAP}`;
@@ -80,7 +80,7 @@ const DIGITS = '(?<month>\\d\\d?)';
 const YEAR = '(?<year>\\d{4})';
 const SIGN = '([-/.])[ \\t]*';
 const AGAIN = '\\2[ \\t]*';
-/** Behind a day and a month: two digits stand for 1930 to 2029, as in spreadsheets. */
+/** The year after a day and a month. Two digits stand for 1930 to 2029, as in spreadsheets. */
 const SHORT_YEAR = '(?<year>\\d{4}|\\d\\d)';
 const TIME = '(?!\\d)(?<time>.*)';
 
@@ -116,7 +116,7 @@ function partsOf(text: string): Parts {
 export const fullYear = (digits: string): string =>
   (digits.length > 2 ? '' : digits < '30' ? '20' : '19') + digits;
 
-/** Days since 1970; NaN if there is no such day. `isMonthFirst`: the month stands in front of the day. */
+/** Days since 1970; NaN if there is no such day. `isMonthFirst`: the month comes before the day. */
 function daysOf(parts: Parts, isMonthFirst = false): number {
   const { year: digits = '', month: second = '', day: first = '1', time = '', clock, sign } = parts;
   const year = Number(fullYear(digits));
@@ -126,13 +126,13 @@ function daysOf(parts: Parts, isMonthFirst = false): number {
   const date = new Date(0);
   const at = (Number(month) || nameOf(month)) - 1;
   date.setUTCFullYear(year, at, Number(day));
-  // JavaScript makes the 1st of May of a 31st of April: the month tells.
+  // Date rolls 31 April over to 1 May, so a changed month means that the day does not exist.
   const isThere = year > 0 && date.getUTCMonth() === at;
   const share = clock === undefined ? timeShare(time) : clockShare(clock);
   return isThere ? date.getTime() / 864e5 + share : NaN;
 }
 
-/** A date as a number: 36954 is a spreadsheet's day, 983664000 is in seconds since 1970 or in smaller units. */
+/** Parses a numeric date: a spreadsheet's serial day (36954), or Unix time (983664000) in s, ms, µs or ns. */
 function numbered(text: string): number {
   const x = PLAIN.test(text) ? Number(text) : NaN;
   if (x >= 1e4 && x < 1e5) return x - 25569;
@@ -150,7 +150,7 @@ export type DateForm = {
   readonly yearFirst?: boolean | undefined;
 };
 
-/** NaN if the text is no date. */
+/** Days since 1970; NaN if the text is not a date. */
 export function dateOf(text: string, { dayFirst, yearFirst }: DateForm): number {
   if (text.length > TEXT_LENGTH) return NaN;
   const date = plainLetters(text).replace(WEEKDAY, (start, word: string) =>
@@ -167,13 +167,13 @@ export function dateOf(text: string, { dayFirst, yearFirst }: DateForm): number 
   return Number.isNaN(other) ? numbered(date) : other;
 }
 
-/** Converts the days of a date from UTC to its local time. The zone may stand behind the first colon of the text. */
+/** Shifts a date from UTC back to its own time zone, which is looked for after the first colon of `text`. */
 export function localDays(days: number, text: string): number {
   const zone = /:[^+-]*?([+-].*|[a-z]+)$/is.exec(text)?.[1] ?? '';
   return days + (zoneMinutes(zone.replace(NAME, '')) || 0) / 1440;
 }
 
-/** The weekday from Monday on, the month from January on, or the hour of a date; all from 0. */
+/** The weekday (Monday is 0), the month (January is 0) or the hour of a date. */
 export function partOfDate(days: number, part: 'weekday' | 'month' | 'hour'): number {
   const day = Math.floor(days);
   if (part === 'weekday') return day + 3 - 7 * Math.floor((day + 3) / 7);

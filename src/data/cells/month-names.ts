@@ -12,7 +12,7 @@ export const plainLetters = (text: string): string =>
 /** 1 … 12 for a month, 13 for a weekday, NaN for another word. */
 export function nameOf(word: string): number {
   const small = word.toLowerCase();
-  // juil. is no juin, and mardi no march.
+  // By prefix and length alone, "juil" would match "juin", and "mardi" would match "march".
   if (small === 'juil') return 7;
   if (small === 'mardi') return 13;
   const others = small.length - 3;

@@ -13,7 +13,7 @@ export const TEXT_LENGTH = 100;
 type Decimal = ',' | '.';
 const other = { ',': '.', '.': ',' } as const;
 
-/** Digits in groups of three, or of two before the last three, all separated; or without separators, and an exponent. */
+/** Matches digits with thousands separators (1,234,567, or Indian 12,34,567), or plain digits with any exponent. */
 const formOf = (decimal: Decimal) => {
   const group = `[' ${other[decimal]}]`;
   const grouped = `([1-9]\\d{0,2}(${group}\\d{3})+|[1-9]\\d?(,\\d\\d)+,\\d{3})(\\${decimal}\\d*)?`;
@@ -28,7 +28,7 @@ export function numberOf(text: string, decimal: Decimal): number {
   if (text.length > TEXT_LENGTH) return NaN;
   const [, inside] = NEGATIVE.exec(text) ?? [];
   const [, before = '', digits = '', behind = ''] = SIGNED.exec(text) ?? [];
-  // 1.299,- has no cents: the comma in front of the hyphen is a decimal sign.
+  // 1.299,- has no cents: the comma before the hyphen is a decimal sign.
   const cents = /^[.,]/.exec(behind)?.[0];
   if (inside === undefined && cents !== undefined && cents !== decimal) return NaN;
   // A number has one sign.
@@ -46,16 +46,16 @@ export function eitherNumber(text: string, decimal: Decimal): number {
   return Number.isNaN(value) ? numberOf(text, other[decimal]) : value;
 }
 
-/** A sign for a value below or above the number, and the text after it. */
+/** A leading comparison sign, as in < 0.1. */
 const LIMIT = /^(?:[<>]=?|[≤≥]) */;
 /** ="12.5" protects a cell from spreadsheets; ="0125" is a code. */
 const FORMULA = /^="(?!0\d) *(.+)"$/s;
-/** Marks of a number that is not exact, and footnotes: 5* · 5† · 5 [a] */
+/** ABOUT: prefixes of approximate numbers, as in ca. 5. NOTES: footnotes, as in 5* · 5† · 5 [a] */
 const ABOUT = /^(?:[~≈]|(?:ca|circa|env|etwa|about|approx|aprox|environ)(?:\.|(?= ))) */i;
 const NOTES = /(?: *(?:[*†‡]|\[[^[\]]*\]))+$/;
-/** CHF 70, Rs.500, and 8.2 kg: an e with digits behind it is an exponent. */
+/** A unit before the number: CHF 70, Rs.500. UNIT_LAST matches 8.2 kg; there an e before digits is an exponent. */
 const UNIT_FIRST = /^([a-z]+)\.?(.*)$/is;
-/** Behind a number may stand its error: 120 ± 5 kg */
+/** An error margin after a number: 120 ± 5 kg */
 const ERROR = `${DRESSING}(?:±|\\+/?-)${DRESSING}[\\d.,]+${DRESSING}`;
 const UNIT_LAST = new RegExp(
   `^(\\D*\\d[\\0-\x7f\u2000-\u203f]*?)(${ERROR})?((?:e(?![+-]?\\d)|[a-df-z/]|[^\\0-\x7f\u2000-\u203f]).*)?$`,

@@ -2,7 +2,7 @@
 import { amountOf } from './amounts.ts';
 import { eitherNumber } from './numbers.ts';
 
-/** Signs and words between two numbers. A hyphen behind such a sign or word, or behind the e of 1.2e-05, is a minus. */
+/** Separators between two numbers. A hyphen after a separator, or after the e of 1.2e-05, is a minus sign. */
 const WORDS = '(?:to|by|bis|von|of|on|over)';
 const SIGNS = ` *[:/x×*|~;] *|(?<=\\d) *\\+ *(?=\\d)| *(?<=[\\d\\p{L}%"'] *)(?<!\\de|[\\d ](?:x|${WORDS}) *)- *|, +|,(?=-?\\d+\\.)| +${WORDS} +`;
 /** Measures of several units: 6 ft 2 in, 3 years 11 months, 12°30'. */
@@ -12,13 +12,13 @@ const BETWEEN = new RegExp(`${UNITS}|${SIGNS}`, 'iu');
 /** Numbers in brackets, which blanks may separate: [0.5 1.2], POINT (13.4 52.5) */
 const BRACKETS = /^(?:point *)?[[({]+ *(.*?) *[\])}]+$/is;
 const BESIDE = /^([^()]*\d[^()]*?) *\(([^()]*\d[^()]*)\)$/;
-/** A unit behind a number: 10 x 20 cm. */
+/** A unit after a number: 10 x 20 cm. */
 const UNIT = / *(?:\p{L}+\.?|["″”'′°])$/u;
 
 /** The numbers of a cell in ASCII (western.ts); empty for a cell with a single number or with texts. */
 export function numbersIn(text: string, decimal: ',' | '.'): readonly number[] {
   if (text.length > 60) return [];
-  // Names stand before the numbers of {"w": 3, "h": 4}, and signs behind the numbers of 52.5° N, 13.4° W.
+  // Drops the keys of {"w": 3, "h": 4}, and turns the compass letters of 52.5° N, 13.4° W into signs.
   const plain = text
     .replace(/(["']?)\p{L}+\1 *[:=] *(?=[-\d])/gu, '')
     .replace(/([\d.]+)° ?([NSEW])\b/g, (_, number: string, side: string) =>

@@ -1,5 +1,5 @@
-// Reads the cells of a column as the schema of a model says: cells of rows that programs pass, and cells of files
-// that the kernels do not read themselves (src/data/table/plan.ts).
+// Parses the cells of a column according to a model's schema. Used for rows that programs pass, and for cells of files
+// that the kernels cannot parse (src/data/table/plan.ts).
 import { truthValues } from '../../base/truths.ts';
 import {
   formOf,
@@ -38,10 +38,10 @@ function dateReader({ dayFirst = true, yearFirst, written }: CellForm): Read {
   };
 }
 
-/** A category that is a part of a date has the number of this part. */
+/** A category column is included for parts of dates: it is read as the index of the weekday, month or hour. */
 type Readable = NumberColumn | CodeColumn | CategoryColumn;
 
-/** Reads numbers, and for categories and truths their numbers. */
+/** Returns the parser of a column. Categories are parsed to their index, and truth values to 0 or 1. */
 export function readerOf(column: Readable, schema: Pick<Schema, 'decimal' | 'dayFirst'>): Read {
   const { kind, part } = column;
   const form = formOf(column, schema);

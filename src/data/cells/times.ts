@@ -22,7 +22,7 @@ function clockHours(text: string, minutesFirst: boolean): number {
   const [a, b, c] = [Number(first), Number(minutes), Number(seconds ?? 0)];
   const fraction = Number(`0.${share ?? 0}`);
   if (!(b <= 59 && c <= 60)) return NaN;
-  // Only seconds have a fraction: 12:30.5 has no hours.
+  // Only seconds can have a fraction, so 12:30.5 is minutes and seconds.
   if (seconds === undefined && (minutesFirst || share !== undefined)) {
     return (a * 60 + b + fraction) / 3600;
   }
@@ -31,7 +31,7 @@ function clockHours(text: string, minutesFirst: boolean): number {
   return a >= 1 && a <= 12 ? hours + halfOf(half) - (a === 12 ? 12 : 0) : NaN;
 }
 
-/** NaN if the text is no time. 59:30 is in hours and minutes, or with `minutesFirst` in minutes and seconds. */
+/** NaN if the text is not a time. 59:30 is hours and minutes, or with `minutesFirst` minutes and seconds. */
 export function hoursOf(text: string, minutesFirst: boolean): number {
   if (text.length > TEXT_LENGTH) return NaN;
   const [, minus, period, whole = ''] = /^(-?)(p?)(.*)$/is.exec(text) ?? [];

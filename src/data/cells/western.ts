@@ -1,17 +1,17 @@
-// Converts numbers and dates from the signs of other scripts, and of typography, to ASCII, by the same rules as for
-// files: assembly/parse/western.ts.
+// Converts non-Latin digits and typographic characters in numbers and dates to ASCII, by the same rules as for files:
+// assembly/parse/western.ts.
 //
 //     ۱۲۳ · １２３ → 123     ₹ 5 → $ 5     −5 → -5     2021年3月4日 → 2021-3-4     오후 2:30 → 2:30 pm
 
-/** The zeros of scripts whose digits follow one another. */
+/** The digit zero of each script whose digits have consecutive code points. */
 const ZEROS = '٠۰߀०০੦૦୦௦౦೦൦෦๐໐༠၀០᠐';
-/** Blanks and signs without a width, around a cell or in it. */
+/** Zero-width characters and Unicode spaces, which may be around a cell or inside it. */
 const MARKS = '\u00ad\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff';
 const BLANKS = '\u00a0\u2000-\u200a\u202f\u3000';
 const AROUND = `[\\0- ${BLANKS}${MARKS}]+`;
 const EDGES = new RegExp(`^${AROUND}|${AROUND}$`, 'g');
 
-/** 年 and 月 become a hyphen, 時 and 分 a colon if digits follow, and halves of a day stand behind the time. */
+/** 年 and 月 become a hyphen; 時 and 分 become a colon if digits follow. HALVES become a trailing am or pm. */
 const RULES: readonly (readonly [string, string])[] = [
   [`[${MARKS}秒초午오]`, ''],
   [`[${BLANKS}日일]`, ' '],
@@ -28,7 +28,7 @@ const RULES: readonly (readonly [string, string])[] = [
 const HALVES = /[前전上後후下]/g;
 let rules: readonly (readonly [RegExp, string])[] | undefined;
 
-/** The text without blanks, control characters and signs without a width around it. */
+/** Trims spaces, control characters and zero-width characters. */
 export const trimmed = (text: string): string => text.replace(EDGES, '');
 
 export function western(text: string): string {

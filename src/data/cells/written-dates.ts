@@ -26,7 +26,7 @@ const LANGUAGES = [
 const ENGLISH = 'jan feb mar apr may jun jul aug sep oct nov dec'.split(' ');
 let months: ReadonlyMap<string, string> | undefined;
 
-/** English month names, by the names in other languages. Beside a day, a name may have another ending. */
+/** Maps month names in other languages to English. Includes the inflected forms that are used with a day. */
 function monthNames(): ReadonlyMap<string, string> {
   const found = new Map<string, string>();
   for (const language of LANGUAGES) {
@@ -72,7 +72,7 @@ const REWRITES: readonly Rewrite[] = [
     /^(?:(?:19|20)\d\d_\d\d?_\d\d?|\d\d?_\d\d?_(?:19|20)\d\d)(?!\d)/,
     (date) => date.replaceAll('_', '-'),
   ],
-  // Cameras write 2023:04:30, and a weekday may stand behind the date: 2023/4/30(日).
+  // Cameras write 2023:04:30, and a weekday may follow the date: 2023/4/30(日).
   [/^(\d{4}):(\d\d):(\d\d)(?!:)/, '$1-$2-$3'],
   [/ *\((?:\p{L}+\.?|[ -]*)\)(?= |$)/u, ''],
   [
@@ -80,7 +80,7 @@ const REWRITES: readonly Rewrite[] = [
     (_, era = '', year = '') => String(ERAS[era]! + (Number(year) || 1)),
   ],
   [/^((?:19|20)\d\d)[ -]?[QT]([1-4])$/i, (_, year = '', quarter = '') => monthOf(year, quarter)],
-  // Q123 is a question, T1-20 a plot, T12001 a part.
+  // Quarters. Codes such as Q123 (a question), T1-20 (a plot) and T12001 (a part) must not match.
   [
     /^(?:Q|T(?=\d[ /-]))([1-4])[ /-]?((?:19|20)\d\d|(?<=Q\d[ /-])\d\d)$/i,
     (_, quarter = '', year = '') => monthOf(year, quarter),
@@ -124,11 +124,11 @@ const REWRITES: readonly Rewrite[] = [
   [/^(.*:\d\d) (\d{4}) ([+-]\d{4})$/, '$1 $3 $2'],
 ];
 
-/** Days since 1970 for a text that western.ts has made plain; NaN for a text that is no date. */
+/** Days since 1970 for a text that western.ts has converted to ASCII; NaN if it is not a date. */
 export function writtenDate(text: string, form: DateForm): number {
   if (text.length > 60 || !/\d/.test(text)) return NaN;
   const usual = REWRITES.reduce((own, [from, by]) => own.replace(from, by as string), text);
-  // [12345] and 45000 (gross) are no days of a spreadsheet.
+  // "[12345]" and "45000 (gross)" are rewritten to bare numbers, which must not pass as a spreadsheet's serial days.
   const isDay = Number(usual) >= 1e4 && !/^(?:19|20)\d{6}$/.test(usual);
   return usual === text || isDay ? NaN : dateOf(usual, form);
 }

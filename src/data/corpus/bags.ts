@@ -70,13 +70,13 @@ async function withoutStopWords({ session, vocabulary }: Loading, which: string,
 function bagPlan(probe: Probe, vocabulary: readonly string[], base: number): FilePlan {
   const { head } = probe.shape as BagShape;
   const size = vocabulary.length;
-  // Only after the last entry is it known whether words begin with 0 or 1.
+  // Whether word ids start at 0 or 1 may be unknown until the last entry, so the limit allows for both.
   const wordMax = size === 0 ? limits.columnsMax : size - 1 + (base < 0 ? 1 : base);
   const rules: BagRules = { kind: 'bags', head, least: base === 1 ? 1 : 0, wordMax };
   return { probe, rules, wording: { words: size } };
 }
 
-/** Number of the first word in the files; −1: it is 0 if any entry has a 0, else 1. */
+/** The first word id in the files. −1 means detect it: 0 if any entry has a 0, else 1. */
 function baseOf({ probes, options }: Loading): -1 | 0 | 1 {
   if (probes[0].format === 'lda-c') return 0;
   const { like } = options;
@@ -94,7 +94,7 @@ async function loadLines(loading: Loading): Promise<RawCorpus> {
   const highest = mostOf(pieces, (piece) => piece.highest, base - 1);
   const counted = vocabulary.length || highest - base + 1;
   if (highest - base >= counted) {
-    // Words begin with 0, so one is too high: reading the files again reports its place.
+    // Ids turned out to start at 0, so the highest is out of range. Parse again to report its line and column.
     await parseFiles(session, plansFrom(base));
   }
   const labelled = probes.some(({ shape }) => (shape as BagShape).head === 'label');
@@ -104,8 +104,8 @@ async function loadLines(loading: Loading): Promise<RawCorpus> {
 }
 
 /**
- * The documents of a file of entries. They may be in any order in memory; in a file they are in the order of documents,
- * as sorting them would take a second copy on disk. `sort -n` can do that beforehand.
+ * Builds documents from a file of entries. When loading into memory, entries may come in any order. When spilling, they
+ * must be sorted by document, as `sort -n` does, since sorting them here would take a second copy on disk.
  */
 async function placeTriples(
   session: Session,
@@ -157,7 +157,7 @@ async function sizedOf({ session, vocabulary, options }: Loading, probe: Probe):
   const row = mostOf(pieces, (piece) => piece.highest);
   const column = mostOf(pieces, (piece) => piece.highestItem);
   const { dataAt, dataLine, ...first } = unsized;
-  // The first line has the sizes if it is the last document, the last word and the number of lines behind it.
+  // The first line is a size line if it equals the highest document, the highest word and the count of later lines.
   if (first.rows === row && first.columns === column && first.entries === lines - 1) {
     return { ...probe, dataAt, dataLine, shape: { ...shape, ...first, shift } };
   }

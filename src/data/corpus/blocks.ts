@@ -1,5 +1,5 @@
-// Blocks of documents between parsing and the corpus, and the last steps of every reader of corpora. Words and counts
-// may lie in a file (spill/places.ts): threads bring them into memory for each step.
+// Turns parsed blocks of documents into a corpus: the last steps of every corpus reader. Words and counts may be in a
+// spill file (spill/places.ts). Threads then load them into memory for each step.
 import { SystemError } from '../../base/errors.ts';
 import type { Corpus, CorpusBlock } from '../dataset.ts';
 import { limits } from '../../base/limits.ts';
@@ -12,7 +12,7 @@ import { classesIn, renumber, alikeText } from '../load/classes.ts';
 import { joined } from '../../base/joined.ts';
 import type { Format, Probe } from '../probe/shapes.ts';
 
-/** A block as it was parsed; its places are 0 when it lies on another host. */
+/** A block as it was parsed; its offsets are 0 if it is on another host. */
 export type RawBlock = RawRows & {
   /** The name of each document; empty without names. */
   readonly names: readonly string[];
@@ -20,9 +20,9 @@ export type RawBlock = RawRows & {
   readonly dates: number;
 };
 
-/** Tokens of a host that can be counted in an i32, if its documents are in memory. */
+/** Maximum tokens of a host whose documents are in memory: they are counted in an i32. */
 const TOKENS_MAX = 2 ** 31 - 1;
-/** Documents that have a word are counted in an i32. */
+/** Maximum documents of a corpus: a word's document frequency is an i32. */
 const DOCUMENTS_MAX = 2 ** 31 - 1;
 
 type Labels = {
@@ -81,11 +81,11 @@ export function ownDocuments(
   return { first: range.first, blocks: own };
 }
 
-/** Place of the first number of a block in an array: its documents may begin inside a parsed block. */
+/** Offset of a block's first entry in `array`. A block may begin in the middle of a parsed block. */
 const firstOf = ({ arena }: Session, { rowStart }: RawRows, array: number) =>
   array + 4 * (arena.i32[rowStart / 4] ?? 0);
 
-/** Counts for each word of the table at address `table` the documents that have it. */
+/** Counts the document frequency of each word in the word table at address `table`. */
 export async function countDocuments(session: Session, blocks: readonly RawBlock[], table: number) {
   const step = (block: RawBlock) => ({
     n: block.nonzeros,
@@ -100,8 +100,8 @@ function tokensOf(session: Session, blocks: readonly RawRows[]) {
 }
 
 /**
- * Brings this host's documents into their final form: a word becomes its number in the map, minus the shift, and words
- * beyond the vocabulary are left out. `before`: tokens before that; `empty`: documents without a word.
+ * Renumbers the words of this host's documents by `raw.map` and `raw.shift`, and drops words outside the vocabulary.
+ * In the returned counts, `before` is the tokens before dropping, and `empty` the documents without a word.
  */
 async function finishBlocks(
   session: Session,
@@ -128,7 +128,7 @@ async function finishBlocks(
 type Counted = 'kind' | 'first' | 'tokens' | 'nonzeros' | 'blocks' | 'names' | 'dates' | 'spill';
 
 export type RawCorpus = Omit<Corpus, Counted> & {
-  /** Blocks of all documents; the blocks of other hosts have no places. */
+  /** Blocks of all documents; the blocks of other hosts have offsets of 0. */
   readonly blocks: readonly RawBlock[];
   /** Number of the first word in the blocks; 0 with a map. */
   readonly shift: number;

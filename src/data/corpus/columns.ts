@@ -1,11 +1,11 @@
-// Columns of a table of documents: by options, by the training data, or by their usual names.
+// Finds the text, name, date and label columns of a table: from options, the training data, or their usual names.
 import { SystemError } from '../../base/errors.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
 import { textNames } from '../probe/documents.ts';
 import { findColumn, namedColumns } from '../table/find-columns.ts';
 import type { CorpusOptions } from './options.ts';
 
-/** Numbers of columns; −1: there is none. Without a text all other columns are words, and have their counts. */
+/** Column indices, −1 if absent. Without a text column, each remaining column holds the counts of one word. */
 type DocumentColumns = Readonly<Record<`${'text' | 'name' | 'date' | 'label'}Field`, number>>;
 
 /** The label column of the training data; −1: the file lacks it. */
@@ -34,7 +34,7 @@ export function documentColumns(probe: Probe, options: CorpusOptions): DocumentC
   if (hasCounts(probe, options)) {
     const [name, label] = [find(options.nameColumn, 'name-column'), labelBy([])];
     const found = shape.counts!;
-    // If an option names one of the two columns, the other column of texts has the other role.
+    // If an option takes the column that was detected for the other role, the two roles swap columns.
     const other = (own: number, beside: number, taken: number) =>
       own >= 0 && own === taken ? beside : own;
     return {
