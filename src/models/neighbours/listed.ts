@@ -1,4 +1,4 @@
-// Points that are mostly zeros, as lists of their entries: assembly/models/near-listed.ts has the layout. A model
+// Sparse points, stored as lists of their nonzero entries: assembly/models/near-listed.ts has the layout. A model
 // with such points predicts rows of any storage.
 import type { Samples } from '../../data/dataset.ts';
 import { openVisits, type Visits } from '../../data/rows/blocks.ts';
@@ -8,7 +8,7 @@ import { chunkRows, type Scaling } from '../points.ts';
 import { storageCode, unpackBytes } from '../rows.ts';
 import { call } from '../call.ts';
 
-/** Places of the arrays that store the lists. */
+/** Addresses of the arrays that store the lists. */
 export type Lists = Readonly<Record<'starts' | 'columns' | 'values', number>>;
 
 /** Upper bound for the number of entries in `some` rows. */
@@ -24,7 +24,7 @@ type EntriesOptions = Scaling & {
 type State = { readonly work: number; readonly visit: Visits };
 
 /**
- * Appends the entries of the rows to those of existing points. The first partition processes all rows, since each row
+ * Appends the rows' entries to the existing points' entries. The first partition processes all rows, since each row
  * begins where the previous one ends.
  */
 export const neighboursEntries = defineProgram<EntriesOptions, PartitionWork, State>({
@@ -67,7 +67,7 @@ export const neighboursEntries = defineProgram<EntriesOptions, PartitionWork, St
 
 type Rows = { readonly count: number; readonly directory: number };
 
-/** Appends rows to the lists. `starts`: place of the last existing start. */
+/** Appends rows to the lists. `starts`: address of the last existing start. */
 function listEntries(
   ctx: PushContext<Scaling, { readonly work: number }>,
   { count, directory }: Rows,
@@ -85,7 +85,7 @@ function listEntries(
   });
 }
 
-/** Memory of a thread for the rows whose neighbours it searches. */
+/** A thread's buffers for its query rows: as lists, and transposed (`turned`). */
 export type Turned = Lists & { readonly turned: number; readonly limits: number };
 
 export function openTurned(arena: Arena, data: Samples): Turned {

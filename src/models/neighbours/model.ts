@@ -6,9 +6,9 @@
 // 1 for all of them. If categories or truth values differ, they add 2 to d_i²; a column of sparse data adds 1. In
 // addition to the rows' votes, all classes share a fifth of a vote, so that none is impossible.
 //
-// Scales and k are chosen by predicting training rows from the other rows: by the log loss for classes, and the
+// Scales and k are chosen by leave-one-out predictions of training rows: by the log loss for classes, and the
 // squared error for numbers. The objective is the error of these predictions: the share of wrong classes, or the mean
-// squared error. A warm start adds rows to those of a model.
+// squared error. A warm start appends the new rows to the model's rows.
 import { defineModel, type Learnt } from '../contract/define.ts';
 import { judgedClasses } from '../contract/judged.ts';
 import { labelsFor, taskOf } from '../contract/labels.ts';
@@ -53,7 +53,7 @@ const options = {
   ...weightsOption,
 };
 
-/** Numbers of neighbours k that are tried. */
+/** The values of k that are tried. */
 const tried = [1, 2, 3, 5, 8, 12, 18, 25, 40, 60];
 
 function state(stored: Stored): void {
@@ -79,7 +79,7 @@ function state(stored: Stored): void {
 
 type Request = TrainRequest<Samples, ValuesOf<typeof options>>;
 
-/** Numbers of the rows that have votes; undefined if all have. */
+/** Indices of the rows with a positive weight; undefined if that is all rows. */
 function voters({ host }: Session, { weights, rows }: Samples): readonly number[] | undefined {
   if (weights === undefined) return undefined;
   const own = host.arena.f64.subarray(weights.at / 8, weights.at / 8 + rows);
@@ -88,8 +88,8 @@ function voters({ host }: Session, { weights, rows }: Samples): readonly number[
 }
 
 /**
- * Names of the model's existing rows and of the new ones, if all have names. If rows without votes are left out, the
- * others are named by their numbers in the table.
+ * Names of the model's existing rows and of the new ones, if all have names. If rows of weight 0 are dropped from a
+ * table without names, the remaining rows are named by their row numbers.
  */
 function allNames(
   { ids, rows }: Samples,
@@ -97,7 +97,7 @@ function allNames(
   from: Request['from'],
 ): Pick<NeighboursFacts, 'names'> {
   const known = from === undefined ? [] : (from.facts as NeighboursFacts).names;
-  // A part with one row is a file, whose name may contain a line end.
+  // A part with one row is a file name, which may itself contain a newline.
   const own = (ids?.parts ?? []).flatMap((part) =>
     part.rows === 1 ? [part.lines] : part.lines.split('\n'),
   );

@@ -1,12 +1,12 @@
 // Finds the neighbours of one row in the caller's thread; assembly/models/neighbours.ts does the same for many rows.
-// Each step is rounded to 32 bits as there: points with equal distances in 32 bits might differ in 64.
+// Every operation is rounded to f32, as in the kernel: distances that tie in f32 might not tie in f64.
 import type { Tensors } from '../../data/tensors.ts';
 import type { NeighboursFacts } from './search.ts';
 import { sharedVotes } from './votes.ts';
 
 type Points = {
   readonly points: Float32Array;
-  /** Starts of the lists, if the points are lists of entries; else empty. */
+  /** Start offset of each point's entries if the points are sparse; empty if they are dense. */
   readonly starts: Int32Array;
   readonly columns: Int32Array;
 };
@@ -79,7 +79,7 @@ export function openSearch(
   const [centres, scales] = [floats('centres'), floats('scales')];
   const labels = integers('targets');
   const targets = labels.length > 0 ? labels : floats('targets');
-  // Number of votes of each point; empty: each has one.
+  // Weight of each point's vote; empty if all are 1.
   const weights = floats('weights');
   const most = Math.min(neighbours, rows);
   const own = new Float32Array(features);

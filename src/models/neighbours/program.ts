@@ -21,19 +21,19 @@ import { sharedVotes, type Votes } from './votes.ts';
 const chunkPoints = 4096;
 
 type FindOptions = Scaling & {
-  /** Place of the points' coordinates. */
+  /** Address of the points' coordinates. */
   readonly points: number;
   readonly listed: Lists | undefined;
   readonly targets: number;
-  /** Place of the points' votes (f32); 0: each point has one. */
+  /** Address of the points' vote weights (f32); 0 if all are 1. */
   readonly weights: number;
-  /** Number of points, and number of classes; 0 classes for numbers. */
+  /** Number of points, and number of classes; K is 0 for regression. */
   readonly count: number;
   readonly K: number;
-  /** Numbers of neighbours k, each of which is tried. */
+  /** The values of k to evaluate. */
   readonly choices: readonly number[];
   readonly votes: Votes;
-  /** Place of the number of each row's own point (i32), which does not vote; 0 if the rows are not among the points. */
+  /** Leave-one-out: address of each row's own point index (i32), which does not vote. 0 if the rows are new. */
   readonly own: number;
   /** Number of nearest points that are stored for each row. */
   readonly kept: number;
@@ -43,7 +43,7 @@ type FindOptions = Scaling & {
 export const choiceBytes = ({ choices }: Pick<FindOptions, 'choices'>): number =>
   choices.length * sumsBytes;
 
-/** Number of points to find for a row: the voters, one more, whose distance sets the weights, and at least `kept`. */
+/** Number of points to find per row: k + 1, as the last one's distance scales the votes, but at least `kept`. */
 const listed = ({ choices, kept }: Pick<FindOptions, 'choices' | 'kept'>): number =>
   Math.max(choices.at(-1)! + 1, kept);
 

@@ -1,5 +1,5 @@
-// The search for neighbours of rows, and the quality of predictions by them. Training rows are predicted without
-// their own point, to choose scales and the number of neighbours.
+// Stores rows as points, searches their neighbours, and evaluates the predictions. Leave-one-out predictions of
+// training rows choose the scales and the number of neighbours.
 import { isMostlyZeros } from '../rows.ts';
 import { soloWorld } from '../../base/world.ts';
 import type { Samples } from '../../data/dataset.ts';
@@ -20,9 +20,9 @@ import { neighboursEntries } from './listed.ts';
 import { choiceBytes, neighboursFind } from './program.ts';
 import type { Votes } from './votes.ts';
 
-/** Most rows that are predicted to evaluate a choice. */
+/** Maximum number of rows that are predicted to evaluate a setting. */
 const judgesMax = 1000;
-/** Most rows in the sample by which scales are chosen. */
+/** Maximum size of the sample for choosing the scales. */
 const sampledMax = 10_000;
 
 export type NeighboursFacts = {
@@ -42,11 +42,11 @@ export type NeighboursFacts = {
 type Scales = {
   /** True if numbers are divided by their standard deviation. */
   readonly standardize: boolean;
-  /** Place of the factors of all columns, if they are given. */
+  /** Address of given scale factors, one per column. */
   readonly scales?: number;
 };
 
-/** Columns of truth values. They are scaled like categories with two texts, which have two columns and differ in both. */
+/** The boolean columns. They are scaled by √2, to match a one-hot category, where a mismatch differs in two columns. */
 const truthColumns = ({ schema }: Samples): readonly number[] =>
   schema?.features.flatMap(({ kind, to }) => (kind === 'truth' ? [to] : [])) ?? [];
 
@@ -140,7 +140,7 @@ const lossOf = ({ logLoss, rmse = Infinity }: Metrics) => logLoss ?? rmse;
 export const bestOf = (found: readonly Metrics[]): number =>
   found.reduce((best, metrics, i) => (lossOf(metrics) < lossOf(found[best]!) ? i : best), 0);
 
-/** Votes of the model's existing points and of new rows, if any weight differs from 1. */
+/** The tensor of vote weights, for the model's existing points and the new rows. None if neither has weights. */
 function placeWeights(
   arena: Arena,
   data: Samples,
@@ -206,7 +206,7 @@ async function placeEntries(session: Session, data: Samples, { scaling, from, be
   return { run, facts: { entries }, tensors };
 }
 
-/** True if points are lists of entries, which take less memory if most are 0. Points of a given model keep their form. */
+/** True if the points are stored sparsely, which saves memory if most cells are 0. A warm start keeps its format. */
 function hasLists(arena: Arena, data: Samples, { scaling, from }: Placing): boolean {
   if (from !== undefined) return (from.facts as NeighboursFacts).entries !== undefined;
   const centres = arena.f32.subarray(scaling.centres / 4, scaling.centres / 4 + data.columns);
@@ -226,7 +226,7 @@ export async function place(
     from === undefined
       ? await scalingOf(session, data, own)
       : { centres: at('centres'), scales: at('scales') };
-  // The column with the weights does not count: in rows to predict it may have any numbers.
+  // Ignore the weight column in distances: rows to predict may have any value there.
   const column = data.weights?.column;
   if (column !== undefined) arena.f32[scaling.scales / 4 + column] = 0;
   const placing = { scaling, from, before };
@@ -248,12 +248,12 @@ export async function place(
 }
 
 export type Choices = {
-  /** Numbers of neighbours k. */
+  /** The values of k to evaluate. */
   readonly choices: readonly number[];
   readonly votes: Votes;
 };
 
-/** Predicts some of the rows by all others, with each choice of k. */
+/** Leave-one-out metrics on a sample of the rows, for each choice of k. */
 export async function judge(
   session: Session,
   data: Samples,
@@ -273,7 +273,7 @@ export async function judge(
   return metricsOf(session, await find(session, trained, asked), asked, data.classes.length);
 }
 
-/** Predicts rows of a sample by its other rows, with scaled or unscaled columns. */
+/** Like `judge`, but the points are a sample too, with scaled or unscaled columns. */
 async function judgeSome(
   session: Session,
   all: Samples,
@@ -318,7 +318,7 @@ export async function suitsAlike(
   return (await lossWith(true)) <= (await lossWith(false));
 }
 
-/** The share of rows whose nearest other row has the same class. `scales`: place of the factors of all columns. */
+/** The share of rows whose nearest other row has the same class. `scales`: address of the columns' scale factors. */
 export async function nearestAccuracy(
   session: Session,
   data: Samples,

@@ -1,5 +1,5 @@
 // Builds a network from its description: each layer takes the output of the previous one, except in residual blocks,
-// whose shortcut passes other layers by.
+// whose shortcut skips layers.
 //
 //   residual     ┌── conv 1 × 1, where sizes differ ──┐
 //             ───┴── conv ── φ ── conv ───────────────+── φ ──▶
@@ -19,7 +19,7 @@ type Shape = {
 
 type How = Pick<Layer, 'activation' | 'normed' | 'keep'>;
 
-/** Input of the next layer: number of the layer whose output it is, and the shape of that output. */
+/** Input of the next layer: the index of the layer that produces it, and its shape. */
 type Here = Pick<Window, 'image' | 'pixelBytes'> & { readonly from: number };
 
 const linear: How = { activation: 'none', normed: false, keep: 1 };
@@ -35,7 +35,7 @@ function put({ layers }: Growing, layer: Layer, { width, height }: Omit<ImageSha
   return { from: layers.length - 1, image, pixelBytes: layer.rowBytes };
 }
 
-/** Adds a layer whose units see the window of each pixel. */
+/** Adds a convolution or pooling layer. */
 function look(
   growing: Growing,
   { kind, from }: { readonly kind: 'conv' | 'max' | 'mean'; readonly from: number },

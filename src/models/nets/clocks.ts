@@ -1,4 +1,4 @@
-// Clocks of a pass for a member of a crew, except its steps (step.ts): see program.ts.
+// The work of a crew member in each clock of a pass (see program.ts), except the weight updates, which are in step.ts.
 import { rangeOf } from '../../base/ranges.ts';
 import type { Samples } from '../../data/dataset.ts';
 import { heldLimit } from '../contract/held-out.ts';
@@ -50,7 +50,7 @@ function order(working: Working, pass: number): void {
     const all = [found.count, rows.first, ctx.seed | 0, heldLimit(ctx.options)] as const;
     ctx.arena.i32[working.training] = ctx.kernels.net_hold_out(...all, found.at, at);
     if (costs > 0) {
-      // The directory has been copied, so its memory can take the weights, which are separated like the rows.
+      // The directory has been copied, so its memory is reused for the row weights, which are split like the rows.
       const weights = weightsAt(ctx.data as Samples, rows.first);
       ctx.kernels.weights_narrow(found.count, 1, 8, weights, 16, found.at + 12);
       ctx.kernels.net_hold_out(...all, found.at, costs);
@@ -91,7 +91,7 @@ function settle({ ctx, crew, partition }: Working, pass: number): void {
 }
 
 /**
- * Sets the member's rows of all weights to those of the best pass. If other hosts have the weights, too, the
+ * Restores the member's share of the weights from the best pass. If other hosts have the weights, too, the
  * difference is sent like any other change.
  */
 function restore({ ctx, crew, partition }: Working): void {
@@ -161,7 +161,7 @@ function partOf(working: Working, { count }: Batch): Part {
   };
 }
 
-/** Passes the member's rows of the batch forwards and backwards. Activations and gradients stay for the step. */
+/** Forward and backward pass over the member's rows of the batch. Keeps activations and gradients for the update. */
 export function differentiate(working: Working, pass: number, step: number): void {
   const { ctx } = working;
   const batch = batchOf(working, step);

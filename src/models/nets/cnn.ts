@@ -18,8 +18,8 @@ import { evaluateNet, predictNet } from './predict.ts';
 import { netState } from './stored.ts';
 
 /**
- * Default layers: twice the channels for a quarter of the pixels, until few pixels are left. The first layer of large
- * images skips every second pixel.
+ * Default layers: each stage halves the sides and doubles the channels, until few pixels are left. While the image is
+ * large, the convolutions also have stride 2.
  */
 function usualLayers({ width, height }: ImageShape): string {
   const layers = [];

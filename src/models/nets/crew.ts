@@ -1,4 +1,4 @@
-// Crews: the threads that compute a step together, their rows, and the shares of their members.
+// A crew is a group of threads, its members, that compute a training step together. There are two kinds:
 //
 //   all threads of a host      compute one gradient; a member has a share of the rows, then a share of the weights
 //   a single partition         with --partitions: computes its own gradients; the steps of all partitions are added
@@ -11,13 +11,13 @@ import { partitionRows, rowsHere } from '../rows.ts';
 import { packedRows } from './weights.ts';
 
 export type Crew = {
-  /** Number of the crew on this host. */
+  /** Index of the crew on this host. */
   readonly index: number;
-  /** Number of the crew among those of all hosts, which does not depend on the number of threads. */
+  /** Index of the crew across all hosts. It does not depend on the number of threads. */
   readonly number: number;
   readonly member: number;
   readonly members: number;
-  /** Rows of the data set. */
+  /** The crew's rows of the data set. */
   readonly rows: Range;
 };
 
@@ -32,7 +32,7 @@ export function membersHere(
   return workersForShortSteps(work, host.threads);
 }
 
-/** The host on which `partition` is, and all partitions of that host. */
+/** The host of `partition`, and all partitions of that host. */
 export function partitionsHere(
   { hosts, workers, partitions }: Division,
   partition: number,

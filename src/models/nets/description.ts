@@ -1,4 +1,4 @@
-// The layers of a network in words, as in --layers or in a file that it names:
+// Parses the description of a network's layers, given in --layers or in a file that it names:
 //
 //   conv 32, pool, residual 64 stride 2, mean, dropout 0.2, 128 tanh
 import { SystemError } from '../../base/errors.ts';
@@ -19,7 +19,7 @@ export type Item = {
       readonly inside: boolean;
     }
   | { readonly kind: 'residual'; readonly units: number; readonly stride: number }
-  /** Pooling; without a size over the whole image. */
+  /** Pooling. A size of 0 means global pooling, over the whole image. */
   | {
       readonly kind: 'max' | 'mean';
       readonly across: number;
@@ -53,7 +53,7 @@ type Word = keyof typeof examples;
 const isWord = (word: string): word is Word => Object.hasOwn(examples, word) && word !== 'dense';
 const isActivation = (word: string): word is Activation => Object.hasOwn(activations, word);
 
-/** Reads the words of one layer. */
+/** Parses one layer. */
 function itemOf(text: string): Item {
   const words = text.trim().split(/\s+/);
   const kind = isWord(words[0]!) ? words[0] : 'dense';

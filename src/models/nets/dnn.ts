@@ -1,4 +1,4 @@
-// dnn: layers of units, each of which applies a nonlinear function to a weighted sum of the previous layer's outputs.
+// dnn: a multilayer perceptron. Each unit applies an activation to a weighted sum of the previous layer's outputs.
 //
 // options.ts has the objective, learn.ts the training.
 import { SystemError } from '../../base/errors.ts';

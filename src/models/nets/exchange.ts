@@ -1,4 +1,4 @@
-// Writes factors of wide layers for other hosts, and reads those of others: see factors.ts.
+// Sends this host's gradient factors of wide layers, and applies the factors that arrive: see factors.ts.
 import { rangeOf } from '../../base/ranges.ts';
 import { weightsOf } from './crew.ts';
 import {
@@ -15,7 +15,7 @@ import { openStep, type Rows } from './optimizer.ts';
 import { groupsOf, momentsAt, placeIn, type Part } from './rooms.ts';
 import { allSteps, notFinite, steppedRows, tableOf, type Working } from './state.ts';
 
-/** The host's partitions, whose threads write its factors in parts. */
+/** The partitions of a host. Each of their threads writes a part of the host's factors. */
 function membersOf({ hosts, workers, partitions }: Working['ctx'], host: number) {
   const { first, last } = hosts[host]!;
   const from = rangeOf(partitions, workers, first).first;
@@ -28,12 +28,12 @@ const hostOf = ({ ctx, partition }: Working): number =>
     return partition < first + count;
   });
 
-/** Byte in a table of factors at which the place of a host's step begins. */
+/** Byte offset, in a table of factors, of the slot for a host's step. */
 function placeAt({ most, ring }: Factors, bytes: number, host: number, step: number): number {
   return most === 0 ? 0 : (host * ring + (step % ring)) * bytes;
 }
 
-/** Writes the member's part of the factors of a step, which are numbered from 0, for all hosts. */
+/** Publishes the member's part of a step's factors to all hosts. Steps are numbered from 0. */
 export function give(working: Working, step: number, part: Part, rows: number): void {
   const { ctx, crew } = working;
   const { net, factors } = ctx.options;
@@ -87,7 +87,7 @@ function isWhole(ctx: Working['ctx'], host: number, step: number): boolean {
 
 type Given = { readonly host: number; readonly step: number };
 
-/** Updates the member's rows of a layer by the steps of several hosts, whose gradients are all of the same weights. */
+/** Applies several hosts' steps to the member's rows of a layer. All updates are computed from the same weights. */
 function stepLayer(working: Working, l: number, given: readonly Given[]): void {
   const { ctx, crew } = working;
   const { kernels, options, state, arena } = ctx;
@@ -159,7 +159,7 @@ function stepLayer(working: Working, l: number, given: readonly Given[]): void {
   for (const { changes } of present) kernels.f32_add(own / 2, changes, running);
 }
 
-/** Applies the steps of all hosts that have arrived, in the order of each host. */
+/** Applies all steps that have arrived, each host's steps in order. */
 export function take(working: Working): void {
   const { ctx } = working;
   const { factors } = ctx.options;

@@ -4,15 +4,15 @@
 //   G = aᵀ D        a: rows of the batch × inputs        D: rows × units
 //
 // and for a batch of few rows these factors have fewer numbers than G (sufficient factors: Xie et al. 2015). Then
-// hosts exchange the factors instead of gradients, in a table with places for each host. Every host has the whole
+// hosts exchange the factors instead of gradients, in a table with slots for each host. Every host has the whole
 // layer: it computes the gradients of all hosts from their factors, and keeps an optimizer state for each host. The
 // weights are therefore the same as if gradients were exchanged; in lock-step runs bit by bit.
 //
-//   place of a step    head │ a │ D │ moments │ tail       1 KiB and more; `ring` places for each host
+//   slot of a step     head │ a │ D │ moments │ tail       parts padded to 1 KiB; `ring` slots for each host
 //
-// exchange.ts writes and reads the places. `moments` has the moments of normalized layers for each group of rows.
+// exchange.ts writes and reads the slots. `moments` has the moments of normalized layers for each group of rows.
 // Every thread that writes a part writes the number of the step to head and tail: a step is read only when all these
-// numbers are there. Tables add changes to the words of a place as integers, since f32 additions would round.
+// numbers are there. Tables add changes to the words of a slot as integers, since f32 additions would round.
 import { panelBytes } from '../../memory/products.ts';
 import type { Setup, TableSpec } from '../../program/program.ts';
 import { sampleBytes, tableRows, type Net } from './network.ts';
@@ -23,21 +23,21 @@ import { groupsOf } from './rooms.ts';
 export type Factors = {
   /** Layers whose gradients are exchanged as factors. */
   readonly layers: readonly number[];
-  /** Most rows in a batch of one host. */
+  /** Maximum number of rows in one host's batch. */
   readonly most: number;
-  /** Number of places for each host: the most steps that a host may be ahead of a reader, plus one. */
+  /** Number of slots for each host: the most steps that a host may be ahead of a reader, plus one. */
   readonly ring: number;
   /** True if steps of other hosts may arrive later than the host's own. */
   readonly late: boolean;
 };
 
 export const rowBytes = 1024;
-/** Word of the head with the number of rows; the words before it belong to the threads. */
+/** Index of the word in the head that holds the row count. The words before it hold each thread's step number. */
 export const countWord = 128;
 
 const up = (bytes: number) => Math.ceil(bytes / rowBytes) * rowBytes;
 
-/** Byte offsets of the parts inside a place. */
+/** Byte offsets of the parts inside a slot. */
 export function placeOf(net: Net, l: number, most: number) {
   const layer = net.layers[l]!;
   const a = rowBytes;
@@ -76,7 +76,7 @@ export function chooseFactors(net: Net, { hosts, most, staleness }: Sizes): Fact
     const { weights, factors } = bytesOf(net, l, { hosts, rows: most });
     return factors < weights ? [l] : [];
   });
-  // A place must not be overwritten before all readers have taken their step; they may be `staleness` clocks behind.
+  // A slot must not be overwritten before all readers have taken their step; they may be `staleness` clocks behind.
   const ring = Math.ceil((staleness + 2) / 2 + Math.ceil(staleness / 2));
   return layers.length === 0 ? undefined : { layers, most, ring, late: staleness > 0 };
 }

@@ -1,8 +1,8 @@
-// The layers of a network from --layers: in words, or from a file.
+// Reads --layers, which is either the description of the layers or the name of a file with it.
 import { readFileSync } from 'node:fs';
 import { SystemError } from '../../base/errors.ts';
 
-/** The words in the file that `given` names, or `given` itself. */
+/** The file's contents if `given` names a .txt file, else `given` itself. */
 function wordsOf(given: string): string {
   if (!given.endsWith('.txt')) return given;
   try {
@@ -13,7 +13,7 @@ function wordsOf(given: string): string {
   }
 }
 
-/** The layers in words on one line, as a model stores them. @throws ERR_CONFIG */
+/** The description as one line without comments, as a model stores it. @throws ERR_CONFIG */
 export function lineOf(given: string): string {
   const lines = wordsOf(given)
     .split('\n')

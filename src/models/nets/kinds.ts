@@ -18,10 +18,10 @@ export type Work = {
   readonly layer: Layer;
   readonly part: Part;
   readonly count: number;
-  /** Place of the input, and the bytes of a sample there. */
+  /** Address of the input, and its size per sample. */
   readonly x: number;
   readonly xBytes: number;
-  /** Place of the layer's output; in the backward pass D, the gradient with respect to the output. */
+  /** Address of the layer's output. In the backward pass it holds D, the gradient with respect to the output. */
   readonly z: number;
   readonly weights: number;
   /** Packed weights for products, and packed transposed weights. */
@@ -29,9 +29,9 @@ export type Work = {
   readonly back: number;
   /** The layer's window, as kernels read it. */
   readonly window: number;
-  /** Work memory of products. */
+  /** Scratch for matrix products. */
   readonly work: number;
-  /** Gradients by the weights of a user's kernel, one for each group of rows. */
+  /** Weight gradients of a user's kernel, one for each group of rows. */
   readonly sums: number;
 };
 

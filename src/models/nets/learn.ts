@@ -55,17 +55,17 @@ import { firstRows, takeWeights } from './tensors.ts';
 
 type Request = TrainRequest<Samples, Values>;
 
-/** Parts in which the models of networks differ. */
+/** The settings in which dnn and cnn differ. */
 export type Design = {
   readonly name: string;
   /** The hidden layers, and the shape of the columns. */
   readonly shape: Pick<NetFacts, 'hidden' | 'layers' | 'image'>;
-  /** Random movements of images. */
+  /** Data augmentation: random shifts and flips of images. */
   readonly motion?: Motion;
   readonly leastPasses: number;
 };
 
-/** Most columns for which sparse rows are unpacked: the first layer then reads dense rows. */
+/** Up to this many columns, sparse rows are unpacked: the first layer then reads dense rows. */
 const denseMax = 4096;
 
 type Checked = Pick<Values, 'task' | 'loss' | 'optimizer' | 'batchNorm'>;
@@ -169,7 +169,7 @@ function lossesOf({ host }: Session, { plan }: RunResult) {
 const passesOf = ({ clocks, plan: { data } }: RunResult, options: NetOptions): number =>
   Math.floor(clocks / passClocks({ data, options }));
 
-/** Places of the weights of the best pass: in the tables if it was the last one, else in the copy. */
+/** Addresses of the best pass's weights: in the tables if it was the last one, else in the copy. */
 function bestWeights(session: Session, done: RunResult, options: NetOptions): readonly number[] {
   const { tables } = done.plan;
   const layers = options.net.layers.map((_, l) => {
@@ -258,7 +258,7 @@ async function rehearse(
   const done = await start(trial);
   const all = passesOf(done, trial);
   const losses = lossesOf(session, done)!;
-  // States of earlier versions may have later passes. These do not count: their learning rate was falling to 0.
+  // Checkpoints of earlier releases may have passes after `idle`. Ignore them: their learning rate was falling to 0.
   const idle = firstIdle(losses, all, options.patience) ?? all;
   return { ...options, passes: bestPass(losses, idle) + 1, patience: 0, stopBy: undefined };
 }
@@ -277,8 +277,8 @@ function workOf(options: NetOptions, rows: number) {
 }
 
 /**
- * The rows of the training, with the share or the place of the rows that evaluate its passes. @throws ERR_CONFIG for
- * a validation on several hosts
+ * The training data, and which of its rows are held out: a share (`held`), or all from an index on (`heldFrom`).
+ * @throws ERR_CONFIG for --validation on several hosts
  */
 function withJudges({ host, world }: Session, request: Request) {
   const { data, validation, partitions, options } = request;
@@ -364,7 +364,7 @@ export async function learn(session: Session, request: Request, design: Design):
     };
   }
   const found = await objectiveOf(session, trained, data, given.lambda);
-  // Both models are judged by the loss of this training; the first model may have learnt by another.
+  // Compare both models by this training's loss: the warm-start model may have been trained with another.
   const first = from && { ...from, facts };
   const before = first && (await objectiveOf(session, first, data, given.lambda));
   const isWorse = before !== undefined && before.objective <= found.objective;
@@ -386,7 +386,7 @@ const ofTraining = (metrics: Metrics): Metrics =>
     }),
   );
 
-/** A network for each target, which share all layers but the last, and the objective, in which their losses are added. */
+/** Splits the network into one per target; they share all layers but the last. The objective sums their losses. */
 async function separated(
   session: Session,
   trained: TrainedModel,

@@ -9,8 +9,8 @@ export const losses = ['softmax', 'logistic', 'squared', 'huber'] as const;
 export type Loss = {
   readonly kind: (typeof losses)[number];
   /**
-   * Targets that outputs are compared with: the class, the number, the columns themselves, or several targets with
-   * places.
+   * The target of the outputs: the class, the number, the input columns (autoencoder), or several targets, given by
+   * their addresses.
    */
   readonly target: 'class' | 'number' | 'columns' | SeveralTargets;
   /** Numbers are trained as (y − mean) · factor. */
@@ -23,9 +23,9 @@ type Ask = {
   readonly loss: Loss;
   readonly part: Part;
   readonly directory: number;
-  /** Place of the rows' weights, as records (assembly/nets/losses.ts); 0: all weigh 1. */
+  /** Address of the row weights, as records (assembly/nets/losses.ts); 0 if all are 1. */
   readonly costs: number;
-  /** Factor of the gradients that replace the outputs: the share of a row in the mean. */
+  /** Scale factor of the output gradients: one row's weight in the mean loss. */
   readonly share: number;
 };
 

@@ -1,4 +1,4 @@
-// Data augmentation: random movements of training images, new in each pass.
+// Data augmentation: random shifts and flips of training images, new in each pass.
 import type { ImageShape } from '../../data/dataset.ts';
 import type { Kernels } from '../../memory/signatures.ts';
 import { padded, type Net } from './network.ts';
@@ -13,8 +13,8 @@ export type Motion = {
 };
 
 /**
- * Moves the images of a part at random, by the part's seed and the images' numbers in the batch. `work`: memory for one
- * image.
+ * Shifts and flips a part's images at random. The result depends on the part's seed and on each image's index in the
+ * batch. `work`: scratch for one image.
  */
 export function moveImages(
   { net_move }: Kernels,

@@ -14,21 +14,21 @@ export type Activation = keyof typeof activations;
 
 export type Layer = {
   readonly kind: 'dense' | 'conv' | 'max' | 'mean' | 'own';
-  /** Number of the layer whose output this one takes; −1: the columns. */
+  /** Index of the layer whose output is this one's input; −1 for the data's columns. */
   readonly from: number;
   /** Number of inputs of a unit, each with a row of weights; 0: the layer has no weights. */
   readonly inputs: number;
   readonly units: number;
-  /** Number of pixels in the output of a sample, a row each; bytes of such a row, and of a row of the layer's table. */
+  /** A sample's output has one row per pixel. `rowBytes` is the size of such a row, and of a row of the table. */
   readonly pixels: number;
   readonly rowBytes: number;
   readonly activation: Activation;
   readonly normed: boolean;
   /** Share of the layer's outputs that dropout keeps. */
   readonly keep: number;
-  /** Number of a layer whose output is added to the sums. */
+  /** Skip connection: index of the layer whose output is added to the sums. */
   readonly plus?: number;
-  /** The window of layers for images. */
+  /** The window of a convolution or pooling layer. */
   readonly window?: Window;
   /** For a layer with a user's kernels: their name, the inputs for each pixel, and the number of rows of weights. */
   readonly own?: { readonly name: string; readonly inputs: number; readonly rows: number };
@@ -53,11 +53,11 @@ export function tableRows({ inputs, normed, own }: Tabled): number {
   return inputs + (normed ? 4 : 1);
 }
 
-/** Bytes of the tables of all layers, or of those before layer `before`. */
+/** Bytes of the tables of all layers, or of the layers before index `before`. */
 export const tableBytes = ({ layers }: Net, before = layers.length): number =>
   layers.slice(0, before).reduce((sum, layer) => sum + tableRows(layer) * layer.rowBytes, 0);
 
-/** Bytes of a layer's outputs for a sample; for number −1, of the sample's columns. */
+/** Bytes of a layer's outputs for a sample; index −1 stands for the input columns. */
 export function sampleBytes({ layers, features }: Net, l: number): number {
   const layer = layers[l];
   return layer === undefined ? padded(features) : layer.pixels * layer.rowBytes;

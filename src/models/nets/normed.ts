@@ -1,12 +1,12 @@
-// Updates of a normalized layer besides its weights: shifts, gains and running moments, from the moments of each
-// group of the batch (rooms.ts).
+// Updates the parameters of batch normalization: shifts, gains and running moments. They are computed from the moments
+// of each group of the batch (rooms.ts).
 import type { Kernels } from '../../memory/signatures.ts';
 
 /** Moments and gradients of the groups: 4 rows for each group. */
 export type Groups = {
   readonly moments: number;
   readonly groups: number;
-  /** Number of a unit's values in all groups. */
+  /** Number of values per unit, over all groups. */
   readonly values: number;
   readonly rowBytes: number;
 };
@@ -14,7 +14,7 @@ export type Groups = {
 /** Weight of a step's moments in the running mean of moments. */
 const fresh = 0.1;
 
-/** to ← the gradients by shifts β and gains γ, summed over the groups. */
+/** to ← the gradients of the shifts β and gains γ, summed over the groups. */
 export function addGains(
   kernels: Kernels,
   { moments, groups, rowBytes }: Groups,

@@ -14,11 +14,11 @@ const bends: Readonly<Record<Activation, (x: number) => number>> = {
   gelu,
 };
 
-/** Pixels by rows, channels side by side. */
+/** Layout: height × width × channels. */
 type Values = ArrayLike<number>;
 type Weighted = { readonly weights: Float32Array; readonly bias: Float32Array };
 
-/** Calls `see` for each place in the window of a pixel inside the image, with the index of the first number there. */
+/** Calls `see` for each position in a pixel's window that is inside the image. `at` indexes its first channel. */
 function look({ window }: Layer, pixel: number, see: (place: number, at: number) => void): void {
   const { image, across, down, stride, left, top, width } = window!;
   const [column, row] = [pixel % width, Math.floor(pixel / width)];

@@ -4,7 +4,7 @@
 //   columns ─ Sub ─ Mul ─ Gemm ─ Relu ─ Gemm ─ … ─ Softmax ─ probabilities
 //
 // ONNX has images as [N, channels, height, width]: inputs are transposed to this order, and transposed back before
-// layers of units.
+// dense layers.
 import type { Layer } from './network.ts';
 import { codeLayer, netIn, numbersOf, type NetFacts } from './stored.ts';
 import { tensor, writeFile } from '../onnx/file.ts';
@@ -40,7 +40,7 @@ function asImage({ node, sizes }: Graph, { name, isImage }: Value, { window }: L
   return node('Transpose', [images], { how: { perm: [0, 3, 1, 2] } });
 }
 
-/** Converts weights from rows of a window, with channels side by side, to [units, channels, height, width]. */
+/** Converts weights from [height, width, channels, units] to [units, channels, height, width]. */
 export function turnWeights(
   { units, window }: Layer,
   values: Float32Array | Float64Array,
@@ -58,7 +58,7 @@ export function turnWeights(
   return turned;
 }
 
-/** Writes a layer that sees the window of each pixel. */
+/** Writes a convolution or pooling node. */
 function lookAt(graph: Graph, layer: Layer, image: string, tensors: readonly NetTensor[]): string {
   const { node, constant } = graph;
   const { kind, units, window } = layer;

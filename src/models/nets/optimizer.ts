@@ -52,15 +52,15 @@ export function rateAt(
 /** β₁ and β₂ of Adam: decay of its moving averages. */
 const betas = [0.9, 0.999] as const;
 
-/** Rows of a table: `count` from `first` on, or the `count` rows whose numbers lie at `list`. */
+/** Rows of a table: `count` from `first` on, or the `count` rows whose indices are stored at `list`. */
 export type Rows = { readonly first: number; readonly count: number; readonly list: number };
 
 type Ask = Rows & {
   readonly rowBytes: number;
-  /** Places of row 0 of the weights, and of row 0 of their optimizer state. */
+  /** Addresses of row 0 of the weights, and of row 0 of their optimizer state. */
   readonly weights: number;
   readonly state: number;
-  /** Place of the gradients, which the changes overwrite. */
+  /** Address of the gradients, which the changes overwrite. */
   readonly changes: number;
   /** Weight of the L2 penalty. */
   readonly decay: number;
@@ -68,7 +68,7 @@ type Ask = Rows & {
   readonly inPlace: boolean;
 };
 
-/** Opens the step with number `t`. `crews`: number of crews that take steps at the same time. */
+/** Returns the update function of step `t`. `crews`: number of crews that take steps at the same time. */
 export function openStep(
   { net_adam, net_momentum }: Kernels,
   options: OptimizerOptions,

@@ -139,12 +139,12 @@ export function imageOf(
   return { width: columns, height: 1, channels: 1 };
 }
 
-/** Most bytes that the layers' outputs take for a batch of the default size. */
+/** Memory limit for the layers' outputs, which caps the default batch size. */
 const batchBytes = 2 ** 30;
 
 /**
  * Number of rows in a batch. Default: small for few rows, so that a pass has many steps; larger for many rows;
- * smaller for large images, each of which takes `rowBytes` in the network.
+ * smaller for large images. `rowBytes`: the memory that one row takes in the network.
  */
 export function batchSizeFor(
   rows: number,

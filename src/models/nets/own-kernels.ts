@@ -29,7 +29,7 @@ function exportsOf(path: string, bytes: Buffer): readonly string[] {
 }
 
 /**
- * The module as a data URL: the given file, or the module of the model `from` which training continues. Undefined if
+ * The module as a data URL: the given file, or else the module of the warm-start model `from`. Undefined if
  * no layer needs kernels. @throws ERR_CONFIG if the module lacks a layer's kernels
  */
 export function kernelsFor(

@@ -13,7 +13,7 @@ export const lossSpec = (passes: number): TableSpec => {
 export const unitsOf = (loss: number): number =>
   Number.isFinite(loss) ? Math.min(Math.round(loss * unit), 2 ** 45) : 2 ** 45;
 
-/** The row that the table gets for `rows` of `all` rows. Diverged losses are cut: the sum over all rows fits an i32. */
+/** The increment of the table for `rows` out of `all` rows. A diverged loss is clamped, so the total fits an i32. */
 export const lossRow = (units: number, rows: number, all: number): readonly number[] => {
   const whole = Math.floor(units / unit);
   const most = Math.floor(((2 ** 31 - 1) * rows) / all);

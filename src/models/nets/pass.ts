@@ -3,7 +3,7 @@
 //
 //   z ← sums     normalized over the rows of a group     + a of another layer     a ← φ(z + b), with dropout
 //
-// In the backward pass, the gradients by z replace z.
+// In the backward pass, z is overwritten with the gradients with respect to z.
 import type { Arena } from '../../memory/arena.ts';
 import { gemmWorkBytes } from '../../memory/products.ts';
 import type { Kernels } from '../../memory/signatures.ts';
@@ -26,13 +26,13 @@ export type SparseRows = {
 export type Tools = {
   readonly kernels: Kernels;
   readonly userKernels: UserKernels;
-  /** Work memory of products. */
+  /** Scratch for matrix products. */
   readonly work: number;
   /** Memory for an unpacked sparse row. */
   readonly row: number;
   /** The window of each layer, as kernels read it. */
   readonly windows: readonly number[];
-  /** Places of the gradients by the output of each layer. */
+  /** Addresses of the gradients with respect to each layer's output. */
   readonly gradients: readonly number[];
 };
 
@@ -66,7 +66,7 @@ const isPassedOn = ({ layers }: Net, l: number): boolean =>
 export function openTools(net: Net, rows: number, { room, numbers }: Taking) {
   const { layers } = net;
   const bytes = layers.map((_, l) => rows * sampleBytes(net, l));
-  // One buffer for the gradients of all such layers: a gradient is used up when the previous layer needs the buffer.
+  // Layers that feed only the next layer share one gradient buffer: each gradient is consumed before the next is made.
   const common = room(Math.max(0, ...bytes.filter((_, l) => isPassedOn(net, l))));
   const works = layers.map(({ kind, window, units }) =>
     kind === 'conv' ? windowWorkBytes(window!, units) : gemmWorkBytes,
@@ -103,7 +103,7 @@ export function workOn(tools: Tools, net: Net, weights: Weights, part: Part, l: 
   };
 }
 
-/** Passes the part through all layers; returns the place of the output. */
+/** Passes the part through all layers; returns the address of the output. */
 export function forward(
   tools: Tools,
   net: Net,
@@ -147,7 +147,7 @@ export function forward(
   return a;
 }
 
-/** Backward pass: replaces z by the gradients by z, from the last layer, where lossOf has written them, to the first. */
+/** Backward pass: overwrites each layer's z with its gradient. `lossOf` has already done so for the last layer. */
 export function backward(tools: Tools, net: Net, weights: Weights, part: Part): void {
   const { kernels, gradients } = tools;
   const given = new Set<number>();

@@ -1,5 +1,5 @@
-// Decides whether the columns are pixels, by their common range of values in a sample of rows, which is the same on
-// any number of hosts.
+// Guesses whether the columns are pixels, by checking that they share one range of values in a sample of rows. The
+// sample is the same on any number of hosts.
 import { together } from '../../base/together.ts';
 import type { Samples } from '../../data/dataset.ts';
 import type { Session } from '../contract/model.ts';
@@ -8,12 +8,12 @@ import { directoryBytes, openRowReader, visitRows } from '../../data/rows/blocks
 import { localSamples, rowsHere, storageCode, unpackBytes } from '../rows.ts';
 
 const rowsMax = 1000;
-/** Most cells in the sample. */
+/** Maximum number of cells in the sample. */
 const cellsMax = 4_000_000;
 
 type Range = { readonly least: number; readonly largest: number };
 
-/** The least and the largest value of each column in a sample of rows, evenly spread over all hosts. */
+/** The minimum and maximum of each column in a sample of rows, evenly spread over all hosts. */
 async function rangesOf(session: Session, data: Samples): Promise<readonly Range[]> {
   const { host, world } = session;
   const { arena, kernels } = host;

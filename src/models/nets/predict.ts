@@ -1,7 +1,7 @@
 // Predictions of a trained network: classes, numbers or codes, and their evaluation. Every host scores its own
 // rows.
 //
-//   sums: four of assembly/trees/judge.ts, Σ loss, rows
+//   sums: the four sums of assembly/trees/judge.ts, then Σ loss and the number of rows
 import { together } from '../../base/together.ts';
 import type { Samples } from '../../data/dataset.ts';
 import { openVisits } from '../../data/rows/blocks.ts';
@@ -36,13 +36,13 @@ type ScoreOptions = {
   readonly loss: Loss | undefined;
   /** Number of classes; 0 for other tasks. */
   readonly K: number;
-  /** Number of the layer whose outputs are the code of a row; −1: none. */
+  /** Index of the autoencoder's code layer; −1 for other networks. */
   readonly code: number;
-  /** True if only the sums are needed: a thread then overwrites the outputs of a chunk of rows by the next. */
+  /** True if only the sums are needed: each thread then reuses one chunk's output memory. */
   readonly isJudged: boolean;
 };
 
-/** Bytes of a row's scores, which the number 1 follows, and of its code. */
+/** Bytes of a row's scores, with one extra cell after them, and bytes of its code. */
 const scoreBytes = ({ net }: ScoreOptions) => (net.layers.at(-1)!.units + 1) * 4;
 const codeBytes = ({ net, code }: ScoreOptions) => (net.layers[code]?.units ?? 0) * 4;
 
@@ -64,7 +64,7 @@ function openState(ctx: Context<ScoreOptions>) {
     tools: { ...openTools(net, 0, taking), row: arena.allocate(sparse + unpackBytes(data, 0)) },
     rooms,
     at: taking.room(rooms.bytes),
-    /** Place for the weights of a chunk of rows. */
+    /** Buffer for the row weights of a chunk. */
     costs: arena.allocate(chunkRows(net) * 16),
   };
 }
@@ -87,7 +87,7 @@ function scoreChunk(
   const rows = net.sparse ? { rows: own } : {};
   const outputs = forward(tools, net, weights, part, rows);
   const { units, rowBytes } = net.layers.at(-1)!;
-  /** Place of the outputs in the buffers. */
+  /** Row index of this chunk's outputs in the buffers. */
   const to = options.isJudged ? ctx.worker * chunkRows(net) : row;
   const scores = ctx.buffer('scores') + to * scoreBytes(options);
   kernels.rows_repack(count, units * 4, rowBytes, scoreBytes(options), outputs, scores);

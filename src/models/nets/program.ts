@@ -2,10 +2,10 @@
 // host compute one gradient together:
 //
 //   clock of a pass    a member of a crew (crew.ts)
-//   0                  draws the order of the rows, if it is the first member; keeps the best weights
-//   2 s + 1            passes its rows of the batch forwards and backwards: buffers keep activations and gradients by z
+//   0                  shuffles the rows, if it is the first member; keeps the best weights
+//   2 s + 1            forward and backward pass over its rows of the batch; buffers keep activations and gradients
 //   2 s + 2            updates its rows of the weights: inc(step(aᵀ D)), or in place if no other host has them
-//   two a window       for rows in a file (window.ts): reads its part of the window, and draws the order
+//   two a window       for rows in a file (window.ts): reads its part of the window, and shuffles it
 //   one more           if hosts exchange factors (factors.ts): applies steps of other hosts that were late
 //   last               computes the loss of its held-out rows; with --stop-by there is another clock, for the metric
 //
@@ -80,7 +80,7 @@ export const netTrain = defineProgram<NetOptions, PartitionWork, State>({
     const { options, partitions } = setup;
     const weights = tableBytes(options.net);
     const crews = options.together ? 1 : partitions;
-    // Tables of factors need no place in a saved state: between two passes all factors have been applied.
+    // Checkpoints skip the tables of factors: between two passes all factors have been applied.
     const taken = (options.factors?.layers ?? []).map((l) => [tableOfFactors(l), 0] as const);
     return {
       ...Object.fromEntries(taken),

@@ -1,10 +1,10 @@
-// Memory for rows that pass through a network, and places in it.
+// Memory layout of the activations ("rooms") of the rows that pass through a network.
 import { padded, sampleBytes, type Layer, type Net } from './network.ts';
 import { align } from '../../memory/address.ts';
 
 export type Rooms = ReturnType<typeof roomsFor>;
 
-/** Offsets of each layer's outputs for a number of rows, of which `groups` are normalized separately. */
+/** Offsets of each layer's outputs, for `rows` rows in `groups` groups that are normalized separately. */
 export function roomsFor(net: Net, rows: number, groups: number) {
   const { layers, features, sparse } = net;
   let bytes = 0;
@@ -22,7 +22,7 @@ export function roomsFor(net: Net, rows: number, groups: number) {
     z: each(whole),
     a: each(whole),
     hat: each((layer, l) => (layer.normed ? whole(layer, l) : 0)),
-    /** For each group: μ, σ², and the gradients by β and γ. */
+    /** For each group: μ, σ², and the gradients of β and γ. */
     moments: each(({ normed, rowBytes }) => (normed ? groups * 4 * rowBytes : 0)),
     /** For each group, the gradient with respect to the weights of a user's kernel. */
     own: each(({ own, rowBytes }) => groups * (own?.rows ?? 0) * rowBytes),
@@ -30,7 +30,7 @@ export function roomsFor(net: Net, rows: number, groups: number) {
   };
 }
 
-/** Most bytes of the widest layer's output for images that pass a network at once, so that they stay in a cache. */
+/** Images are processed in chunks, so that the widest layer's output stays below this size and in the cache. */
 const atOnceBytes = 2 ** 20;
 
 /** Number of rows that pass through a network at once, at most `count`. */
@@ -40,7 +40,7 @@ export function rowsAtOnce(net: Net, count: number): number {
   return Math.min(count, Math.max(1, Math.floor(atOnceBytes / widest)));
 }
 
-/** Number of rows in a group: those that are normalized together, or the rows of a tile. */
+/** Rows per group: the rows that batch normalization takes together, or without it the rows of a tile. */
 const groupRows = { normed: 32, plain: 4 } as const;
 
 const groupSize = ({ layers }: Net): number =>
@@ -63,13 +63,13 @@ export type Part = {
   readonly count: number;
   /** First rows of the groups, and the end; undefined for evaluated rows, which are normalized by running moments. */
   readonly groups: readonly number[] | undefined;
-  /** Number of the first group. */
+  /** Index of the first group. */
   readonly group: number;
   /** Seed of dropout masks. */
   readonly seed: number;
 };
 
-/** Place of a part's first row in the output of a layer; layer −1 has the part's columns. */
+/** Address of a part's first row in a layer's output. Layer −1 stands for the input columns. */
 export function placeIn(net: Net, part: Part, room: 'z' | 'a' | 'hat', l: number): number {
   const { at, rooms, first } = part;
   return at + (l < 0 ? rooms.x : rooms[room][l]!) + first * sampleBytes(net, l);
@@ -78,7 +78,7 @@ export function placeIn(net: Net, part: Part, room: 'z' | 'a' | 'hat', l: number
 export const momentsAt = ({ at, rooms }: Part, { rowBytes }: Layer, l: number, group: number) =>
   at + rooms.moments[l]! + group * 4 * rowBytes;
 
-/** Divides the part into pieces of whole groups, each of which passes through a network at once. */
+/** Divides the part into pieces of whole groups. Each piece passes through the network at once. */
 export function piecesOf(net: Net, part: Part): readonly Part[] {
   const { groups, count } = part;
   const most = rowsAtOnce(net, count);
@@ -92,7 +92,7 @@ export function piecesOf(net: Net, part: Part): readonly Part[] {
   return pieces;
 }
 
-/** Calls `act` for each group of a part, with its number, its first row and its number of rows. */
+/** Calls `act` for each group of a part, with its index, its first row and its row count. */
 export function eachGroup(
   { groups, group, first, count }: Part,
   act: (group: number, from: number, rows: number) => void,

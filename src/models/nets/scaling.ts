@@ -4,8 +4,8 @@
 //   most values 0        m = 0, so that zeros stay 0 and cost nothing; 1/s: root mean square, but at least a fifth
 //                        of the root mean square of the nonzero values, or rare values would become very large
 //   categories           unscaled, 0 or 1: rare ones would become large, and be overfitted
-//   pixels               the same m and s for all columns: in tables their mean and standard deviation; otherwise m = 0 and 1/s the
-//                        root mean square
+//   pixels               the same m and s for all columns: in tables their mean and standard deviation; otherwise
+//                        m = 0 and 1/s the root mean square
 import { together } from '../../base/together.ts';
 import type { Samples } from '../../data/dataset.ts';
 import type { Session } from '../contract/model.ts';
@@ -29,7 +29,7 @@ function columnScaling(rows: number, { count, sum, squares }: Moments, keepsZero
   return [mean, variance > (constantShare * mean) ** 2 ? 1 / Math.sqrt(variance) : 0] as const;
 }
 
-/** Columns that are 1 for rows of a category, and 0 for others. */
+/** The one-hot columns of categories. */
 const signsOf = ({ schema }: Samples): ReadonlySet<number> =>
   new Set(
     schema?.features.flatMap((feature) =>
@@ -37,7 +37,7 @@ const signsOf = ({ schema }: Samples): ReadonlySet<number> =>
     ),
   );
 
-/** Computes m and s of each column, f32; returns their places. `areAlike`: for pixels. `keepsZeros`: rows stay sparse. */
+/** Computes each column's m and s, f32; returns their addresses. `areAlike`: pixels. `keepsZeros`: no centring. */
 export async function placeScaling(
   session: Session,
   data: Samples,

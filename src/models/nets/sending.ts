@@ -7,7 +7,7 @@ import { rowsHere } from '../rows.ts';
 import { chooseFactors, savedBytes, type Factors } from './factors.ts';
 import { stepsOf, type NetOptions } from './state.ts';
 
-/** Adds the layers whose factors take fewer bytes than their weights to the options. */
+/** Returns the options with `factors` set, if some layers' factors take fewer bytes than their weights. */
 export async function withFactors(
   { world, say }: Session,
   { data, policy }: Pick<TrainRequest<Samples>, 'data' | 'policy'>,
@@ -19,8 +19,8 @@ export async function withFactors(
   const most = Math.ceil(Math.max(...all) / stepsOf(data.rows, options)) + 1;
   const factors = chooseFactors(net, { hosts: world.size, most, staleness: policy.staleness });
   if (factors === undefined) return options;
-  // Conditions that exclude factors: AdaRevision, whose steps depend on all earlier gradients of a row's owner; and
-  // unbounded staleness, with which places would be overwritten too early.
+  // Factors do not work with AdaRevision, whose steps depend on all earlier gradients that a row's owner has seen.
+  // Nor with unbounded staleness: slots would be overwritten too early.
   const other = [
     ...(isCrew ? [] : ['--partitions']),
     ...(optimizer === 'adarevision' ? ['--optimizer adarevision'] : []),

@@ -1,10 +1,10 @@
-// A network as the weights of PyTorch's nn.Sequential, by the names of its modules, which are numbered from 0. It
-// takes the columns of the model's data, so their scaling is part of the first layers, and the scaling of results
-// part of the last.
+// Exports a network as the state dict of PyTorch's nn.Sequential, whose modules are numbered from 0. The exported
+// network takes unscaled columns: the input scaling is folded into the first layers, and the output scaling into the
+// last.
 //
 //   Linear       0.weight [units, inputs], 0.bias [units]        followed by its activation, module 1, and so on
 //   Conv2d       0.weight [units, channels, height, width]       images are [N, channels, height, width]
-//   Flatten      before units that take all pixels of an image
+//   Flatten      before a dense layer that takes an image
 //   a residual block is a single module, which the user defines, with conv1, conv2 and, where sizes differ, shortcut
 import { SystemError } from '../../base/errors.ts';
 import type { NamedTensor } from '../../data/tensors.ts';
@@ -20,7 +20,7 @@ const isWhole = ({ window, block }: Layer): boolean =>
     window.across === window.image.width &&
     window.down === window.image.height);
 
-/** Names of the modules by layer; undefined for modules without weights, which are numbered, too. */
+/** The module name of each layer. Undefined for layers without weights, although they use up a module number. */
 function namesOf({ layers }: Net): readonly (string | undefined)[] {
   let module = 0;
   let isImage = layers.some(({ window }) => window !== undefined);

@@ -1,5 +1,5 @@
-// Several targets of a network: the last layer has the outputs for all targets side by side, and their losses are
-// added. The saved model has a network for each target, which share all layers but the last.
+// Networks with several targets: the last layer has the outputs for all targets side by side, and their losses are
+// added. The saved model has one network per target; they share all layers but the last.
 import type { Samples, Target } from '../../data/dataset.ts';
 import { labelledAt, withTarget } from '../../data/targets.ts';
 import type { Arena } from '../../memory/arena.ts';
@@ -53,7 +53,7 @@ export async function placeTargets(session: Session, data: Samples): Promise<Sev
   return { count: T, sizes, place, scales };
 }
 
-/** The data with row numbers as labels, by which kernels find the targets of a row. */
+/** Replaces the labels with row indices, which the kernels use to look up a row's targets. */
 export function numbered(arena: Arena, { targets: _, ...data }: Samples): Samples {
   const rows = rowsHere(data);
   const place = arena.allocate(rows * 4 + 16);

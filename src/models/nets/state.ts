@@ -1,4 +1,4 @@
-// State that the clocks of a training share: options, private memory of a thread, and places in its host's memory.
+// State that the clocks of a training share: options, private memory of a thread, and addresses in its host's memory.
 import { SystemError } from '../../base/errors.ts';
 import { createPrng } from '../../base/prng.ts';
 import { rangeOf } from '../../base/ranges.ts';
@@ -33,14 +33,14 @@ export type NetOptions = OptimizerOptions &
     readonly net: Net;
     readonly loss: Loss;
     readonly motion?: Motion;
-    /** Places of the columns' means and scales. */
+    /** Addresses of the columns' means and scales. */
     readonly means: number;
     readonly scales: number;
     readonly batchSize: number;
     readonly passes: number;
     /** Passes without an improvement before training stops; 0: passes are not evaluated. */
     readonly patience: number;
-    /** True if only the number of the best pass counts, so that the run ends as soon as patience does. */
+    /** True for a trial run that only finds the best number of passes. It ends as soon as patience runs out. */
     readonly isRehearsal?: true;
     /** Metric by which passes are compared; undefined: the loss. */
     readonly stopBy: string | undefined;
@@ -69,7 +69,7 @@ export function stepsOf(rows: number, { held, batchSize }: Pick<NetOptions, 'hel
 
 type Asked = Pick<Setup<NetOptions>, 'data' | 'options'>;
 
-/** Most rows in a batch of one crew, and the memory for them. */
+/** Maximum number of rows in one crew's batch, and the memory layout for them. */
 function roomsOf({ data, options }: Asked): { readonly most: number; readonly rooms: Rooms } {
   const samples = data as Samples;
   const most = Math.ceil(rowsHere(samples) / stepsOf(samples.rows, options)) + 1;
@@ -105,7 +105,7 @@ function orderBytes({ data, options, partitions }: Setup<NetOptions>): number {
   return (options.together ? 1 : partitions) * windowEntries({ data, options, partitions }) * 16;
 }
 
-/** Most rows in a window of one crew. */
+/** Maximum number of rows in one crew's window. */
 function windowEntries({
   data,
   options,
@@ -161,7 +161,7 @@ export function openState(ctx: Context<NetOptions>) {
       ...openTools(net, Math.max(pieceRows(net, most), judging), taking),
       row: arena.allocate(Math.max(row, unpackBytes(samples, 0))),
     },
-    /** Memory for packed gradients by z, and for changes of weights. */
+    /** Memory for the packed gradients of z, and for changes of weights. */
     panels: arena.allocate(panelBytes(most, widest)),
     changes: net.layers.map((layer) =>
       inPlace ? taking.room(steppedRows(layer) * layer.rowBytes) : 0,
@@ -185,7 +185,7 @@ export function openState(ctx: Context<NetOptions>) {
     taken: openTaken(ctx, Math.max(...net.layers.map(steppedRows)), taking),
     /** By crew: the last pass for which this thread has shuffled the rows. */
     ordered: new Map<number, number>(),
-    /** By crew, for rows in a file: how the rows are divided into windows, and this thread's part of the current window. */
+    /** By crew, for rows in a file: the division into windows, and this thread's part of the current window. */
     windows: new Map<number, Windows & { readonly take: TakeRows }>(),
     /** Sum of the losses in this pass so far, and number of rows. */
     seen: { loss: 0, rows: 0 },
@@ -198,7 +198,7 @@ export function openState(ctx: Context<NetOptions>) {
 export const fallingPasses = ({ patience, schedule, isRehearsal }: NetOptions): number =>
   schedule === 'constant' || isRehearsal ? 0 : Math.ceil(patience / 2);
 
-/** The steps of the training, with the early end as far as it is known. */
+/** The total number of steps and, once patience has run out, the steps in which the rate falls to 0. */
 export function allSteps({ options, state }: Working['ctx']): Steps {
   const { steps, idle } = state;
   const count = fallingPasses(options) * steps;
@@ -208,7 +208,7 @@ export function allSteps({ options, state }: Working['ctx']): Steps {
 
 export type Working = ReturnType<typeof workingOn>;
 
-/** A push, with its crew and partition, and with the places of the crew's parts of the buffers. */
+/** The context of a push: its crew, its partition, and the addresses of the crew's parts of the buffers. */
 export function workingOn(ctx: PushContext<NetOptions, State>, partition: number) {
   const { kernels, userKernels, options, state } = ctx;
   const { spill, first } = ctx.data as Samples;
@@ -219,16 +219,16 @@ export function workingOn(ctx: PushContext<NetOptions, State>, partition: number
     crew,
     partition,
     tools: { kernels, userKernels, ...state.tools } satisfies Tools,
-    /** Rows of a batch that pass through the network. */
+    /** Address of the batch's activations. */
     rooms: ctx.buffer('rooms') + crew.index * state.rooms.bytes,
     /** Directory of the crew's rows: training rows, then held-out rows. For rows in a file it has the current window. */
     order: ctx.buffer('order') + 16 * before,
-    /** Index of the number of training rows among the i32 of the memory. */
+    /** Index in `arena.i32` of the count of training rows. */
     training: ctx.buffer('counts') / 4 + 16 * crew.index,
   };
 }
 
-/** Place of a layer's optimizer state. */
+/** Address of a layer's optimizer state. */
 export function momentsAt({ ctx, crew }: Working, layer: number): number {
   const { net } = ctx.options;
   const own = crew.index * tableBytes(net) + tableBytes(net, layer);
@@ -249,7 +249,7 @@ export function notFinite({ clock }: Working['ctx'], layer: number): SystemError
   return new SystemError('ERR_NOT_FINITE', `${what}; training diverged: take smaller steps`);
 }
 
-/** Places of the weights and of their packed forms. */
+/** Addresses of the weights and of their packed forms. */
 export function weightsIn({ ctx }: Working): Weights {
   const { options, state } = ctx;
   let place = options.inPlace ? ctx.buffer('panels') : state.packed;
@@ -293,7 +293,7 @@ export function windowsAt({ ctx, crew }: Working): Windows & { readonly take: Ta
   return own;
 }
 
-/** Place of the weights of the rows in a directory, in the same order; 0: all weigh the same. */
+/** Address of the row weights for a directory, in the same order; 0 if the rows are unweighted. */
 export function costsAt({ ctx }: Working, directory: number): number {
   return hasWeights(ctx.data) ? ctx.buffer('costs') + directory - ctx.buffer('order') : 0;
 }
@@ -306,7 +306,7 @@ export function judgedRange(working: Working): { readonly from: number; readonly
   return training < all ? { from: training, count: all - training } : { from: 0, count: all };
 }
 
-/** Rows of a directory. `costs`: place of their weights, from `costsAt`. */
+/** Rows of a directory. `costs`: address of their weights, from `costsAt`. */
 export type Batch = Readonly<Record<'directory' | 'count' | 'costs', number>>;
 
 /** The crew's rows in a step. */

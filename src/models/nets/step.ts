@@ -90,7 +90,7 @@ function stepWeights(working: Working, batch: Batch, change: Change, l: number):
   const { first, last } = weightsOf(crew, layer.inputs);
   const most = steppedRows(layer);
   const { gradient } = kinds[layer.kind];
-  // Products take the whole batch at once; convolutions take some images after the others.
+  // Dense layers take the whole batch at once; convolutions take a few images at a time.
   const atOnce = layer.kind === 'conv' ? rowsAtOnce(net, batch.count) : batch.count;
   const parts = Array.from({ length: Math.ceil(batch.count / atOnce) }, (_, i) => {
     const done = i * atOnce;
@@ -138,7 +138,7 @@ function stepOwn(working: Working, { count }: Batch, change: Change, l: number):
   });
 }
 
-/** Updates biases by the sum of the gradients by z. */
+/** Updates the biases. Their gradient is the sum of the gradients of z. */
 function stepBiases(working: Working, { count }: Batch, change: Change, l: number): void {
   const { kernels, options, state } = working.ctx;
   const { inputs, pixels, rowBytes } = options.net.layers[l]!;

@@ -1,4 +1,4 @@
-// A metric that decides, in place of the loss, which pass was the best. Members of a crew write the outputs of the
+// --stop-by: a metric, instead of the loss, decides which pass was the best. Members of a crew write the outputs of the
 // evaluated rows to a buffer; in another clock the first member computes the metric and records 1 − metric as the
 // loss of the pass.
 import type { Samples } from '../../data/dataset.ts';
@@ -13,7 +13,7 @@ const outputBytes = ({ net }: Pick<NetOptions, 'net'>): number => net.layers.at(
 export const keptBytes = (data: Samples, options: NetOptions): number =>
   options.stopBy === undefined ? 0 : rowsHere(data) * outputBytes(options);
 
-/** Place of the outputs of the row at `directory`. */
+/** Address of the outputs of the row at `directory`. */
 const keptAt = (working: Working, directory: number): number =>
   working.ctx.buffer('kept') +
   ((directory - working.order) / 16) * outputBytes(working.ctx.options);
@@ -30,7 +30,7 @@ export function keepOutputs(
   kernels.rows_repack(count, bytes, rowBytes, bytes, z, keptAt(working, directory));
 }
 
-/** Records 1 − metric as the loss of the pass; errors count with a negative sign, so that smaller ones are better. */
+/** Records 1 − metric as the loss of the pass; error metrics are negated first, so smaller is always better. */
 export function decide(working: Working, pass: number): void {
   const { ctx, crew } = working;
   const { arena, options } = ctx;

@@ -17,7 +17,7 @@ export type NetFacts = {
   readonly activation: Values['activation'];
   /** Units of the hidden layers, if all of them are fully connected. */
   readonly hidden: readonly number[];
-  /** The hidden layers in words (description.ts), if some are of another kind. */
+  /** Description of the hidden layers (description.ts), if some are not fully connected. */
   readonly layers?: string;
   /** Shape of the columns as an image, for layers with windows. */
   readonly image?: ImageShape;
@@ -37,7 +37,7 @@ type Shape = Pick<
 > &
   Partial<Pick<NetFacts, 'task'>>;
 
-/** Number of the narrowest hidden layer, whose outputs are the code of an autoencoder. */
+/** Index of the narrowest hidden layer, whose outputs are the code of an autoencoder. */
 export const codeLayer = ({ hidden }: Pick<NetFacts, 'hidden'>): number =>
   hidden.indexOf(Math.min(...hidden));
 

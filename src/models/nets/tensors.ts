@@ -2,7 +2,7 @@
 //
 //   z = γ (W x − μ) / σ + β      is saved as W' x + b'       W' = W γ / σ      b' = β − μ γ / σ
 //
-// A training that continues from the model computes the same outputs again, with the saved moments of W' x.
+// The moments of W' x are saved too, so a warm start can rebuild a normalized layer with the same outputs.
 import { SystemError } from '../../base/errors.ts';
 import type { JobHost } from '../../supervisor/host.ts';
 import { tensorAt } from '../contract/begin.ts';
@@ -16,7 +16,7 @@ import { packRows, panelsOf, type Weights } from './weights.ts';
 /** ε: added to variances, as in assembly/nets/layers.ts. */
 const least = 1e-5;
 
-/** The tensors of the weights that training has left in tables. */
+/** Converts the trained tables to the model's tensors. */
 export function takeWeights(
   { arena, kernels }: JobHost,
   net: Net,

@@ -3,7 +3,7 @@ import type { Kernels } from '../../memory/signatures.ts';
 import { panelBytes } from '../../memory/products.ts';
 import type { Layer } from './network.ts';
 
-/** Places of the weights by layer: rows of the tables, and packed copies for products. */
+/** Addresses of the weights by layer: rows of the tables, and packed copies for products. */
 export type Weights = {
   readonly at: readonly number[];
   readonly panels: readonly number[];

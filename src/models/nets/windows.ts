@@ -1,4 +1,4 @@
-// Windows on images: the inputs of a layer for each pixel of its output.
+// Windows of convolution and pooling layers: the input pixels that each output pixel sees.
 //
 //   ┌─────────┐      stride      a window of 3 × 3 that moves by 1; beyond the border it sees zeros (`around`),
 //   │ ▢▢▢▢▢   │  ▢▢▢ ────▶ ▢▢▢   or it stays inside (`inside`), and the output has fewer pixels
@@ -13,7 +13,7 @@ export type Window = {
   readonly across: number;
   readonly down: number;
   readonly stride: number;
-  /** Number of pixels by which the first window reaches beyond the image. */
+  /** Zero padding on the left and at the top, in pixels. */
   readonly left: number;
   readonly top: number;
   /** Size of the output in pixels. */
@@ -24,7 +24,7 @@ export type Window = {
 type Sizes = Pick<Window, 'across' | 'down' | 'stride'>;
 type Input = Pick<Window, 'image' | 'pixelBytes'>;
 
-/** Windows around each pixel, or around every `stride`-th pixel. */
+/** "Same" padding: a window centred on each pixel, or on every `stride`-th pixel. */
 export function around({ image, pixelBytes }: Input, { stride, ...sizes }: Sizes): Window {
   // Larger windows would only see more zeros.
   const across = Math.min(sizes.across, 2 * image.width - 1);
@@ -42,7 +42,7 @@ export function around({ image, pixelBytes }: Input, { stride, ...sizes }: Sizes
   };
 }
 
-/** Windows that lie inside the image; for a smaller image the window shrinks to its size. */
+/** "Valid" padding: windows stay inside the image. A window larger than the image shrinks to fit. */
 export function inside({ image, pixelBytes }: Input, sizes: Sizes): Window {
   const [across, down] = [Math.min(sizes.across, image.width), Math.min(sizes.down, image.height)];
   const { stride } = sizes;

@@ -1,5 +1,5 @@
-// Inputs of a table: one for each column, by its name. The graph converts them to the numbers that a model takes, by
-// the model's schema (like src/anywhere/rows.ts).
+// The ONNX inputs of a table model: one per column, named after it. The graph converts them to the model's features,
+// following its schema (like src/anywhere/rows.ts).
 //
 //   number, date, truth   float32; NaN: missing. Dates are days since 1970-01-01, truth values 0 or 1
 //   category              text; "" or an unknown text: missing
@@ -33,17 +33,17 @@ export type Columns = {
   readonly inputs: readonly Uint8Array[];
   /** Type, categories and unit of each input, for the metadata of the file. */
   readonly about: readonly Readonly<Record<string, unknown>>[];
-  /** Name of the value that has a row of numbers for each row of the table. */
+  /** Name of the graph value that holds the feature matrix. */
   readonly rows: string;
 };
 
-/** Name of a value with consecutive columns of the data, from column `at` on. */
+/** A graph value that holds consecutive feature columns, starting at column `at`. */
 type Piece = { readonly at: number; readonly name: string };
 
 /** Converts truth values to 1 and 0. */
 const asNumbers = ({ node }: Graph, from: string) => node('Cast', [from], { how: { to: 1 } });
 
-/** The number of a category from 1 on; 0 if it is missing or unknown. */
+/** A category's index, counted from 1; 0 if it is missing or unknown. */
 const categoryOf = (
   { node }: Graph,
   { name, categories }: CategoryColumn | CodeColumn,
@@ -130,7 +130,7 @@ function piecesOf(
   refuse(`${rule}: train without it (--drop), or use perpetuum/anywhere`);
 }
 
-/** A column that later files may lack: in ONNX it is missing in every row. */
+/** A column that is optional at prediction time gets no input: the graph treats it as missing in every row. */
 function gapPieces({ node, constant }: Graph, feature: FeatureColumn, rows: string): Piece {
   const mean = 'mean' in feature ? feature.mean : undefined;
   const none = node('ConstantOfShape', [node('Shape', [rows])]);

@@ -1,4 +1,4 @@
-// Weekday, month and hour of days since 1970-01-01, numbered from 0 as src/data/cells/dates.ts does.
+// ONNX nodes for the weekday, month and hour of days since 1970-01-01, counted from 0 as in src/data/cells/dates.ts.
 import type { Part } from '../../data/table/schema.ts';
 import type { Graph } from './graph.ts';
 

@@ -1,11 +1,11 @@
-// Writes an ONNX file: a graph with its inputs and outputs. Fields have the numbers of onnx.proto.
+// Writes an ONNX file: a graph with its inputs and outputs. Field numbers follow onnx.proto.
 import { tableDomain, types, type Graph } from './graph.ts';
 import { message } from './protobuf.ts';
 
-/** Versions of the file format, of the general operators (in runtimes since 2020), and of the operators for tables. */
+/** The IR version, the default opset (in runtimes since 2020), and the ai.onnx.ml opset. */
 const [formatVersion, operators, tableOperators] = [7, 13, 2];
 
-/** Describes an input or output with any number of rows; without `columns` it is a list. */
+/** Describes an input or output with any number of rows; without `columns` it is one-dimensional. */
 export function tensor(name: string, columns?: number, type: keyof typeof types = 'single') {
   const sizes = [message({ 2: 'rows' })];
   if (columns !== undefined) sizes.push(message({ 1: columns }));

@@ -1,4 +1,4 @@
-// Builds an ONNX graph: nodes, and their constants. Fields have the numbers of onnx.proto.
+// Builds an ONNX graph: nodes, and their constants. Field numbers follow onnx.proto.
 import { message, packed, type Fields } from './protobuf.ts';
 
 /** Types of tensors, and of attributes. */
@@ -20,7 +20,7 @@ export type Graph = {
   readonly usesTables: boolean;
   /** Adds a constant; returns its name. */
   constant(values: ArrayLike<number>, shape?: readonly number[]): string;
-  /** Adds a constant of whole numbers, for shapes; returns its name. */
+  /** Adds an int64 constant, for shapes; returns its name. */
   sizes(values: readonly number[]): string;
   /** Adds a node; returns the name of its output. */
   node(operator: string, inputs: readonly string[], node?: Node): string;

@@ -2,9 +2,9 @@
 //
 //   field │ its number and kind, a varint │ a varint, or a length and as many bytes
 
-/** Values of a message by the numbers of its fields. A list is written as a repeated field. */
+/** A message's values, keyed by field number. A list is written as a repeated field. */
 export type Fields = Readonly<Record<number, Value | readonly Value[]>>;
-/** A typed array is one floating-point number of its width; other numbers are whole. */
+/** A Float32Array or Float64Array holds a single float or double. Plain numbers are integers. */
 type Value = number | string | Uint8Array | Float32Array | Float64Array;
 
 const kinds = { varint: 0, double: 1, bytes: 2, float: 5 } as const;
@@ -33,7 +33,7 @@ export function message(fields: Fields): Uint8Array {
   );
 }
 
-/** Whole numbers in a single packed field. */
+/** Encodes integers as a packed field. */
 export const packed = (values: readonly number[]): Uint8Array => Buffer.concat(values.map(varint));
 
 /** Value of a field: a number, or bytes that may be a text, numbers or a message. */
@@ -44,7 +44,7 @@ export type Message = {
   readonly bytes: (field: number) => readonly Uint8Array[];
   readonly texts: (field: number) => readonly string[];
   readonly messages: (field: number) => readonly Message[];
-  /** Whole numbers, in repeated fields or in packed ones. */
+  /** Integers, from a repeated or a packed field. */
   readonly integers: (field: number) => readonly number[];
   readonly floats: (field: number) => readonly number[];
 };
@@ -90,7 +90,7 @@ function integersIn(bytes: Uint8Array): readonly number[] {
   return found;
 }
 
-/** @throws RangeError for bytes that are no message */
+/** @throws RangeError if the bytes are not a valid message */
 export function readMessage(bytes: Uint8Array): Message {
   const fields = new Map<number, Found[]>();
   const reader = varints(bytes);

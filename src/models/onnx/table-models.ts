@@ -29,7 +29,7 @@ type Facts = ColumnFacts & {
 /** Scores of the classes, or a number. If `probabilities` is absent, they are the softmax of the scores. */
 type Scored = { readonly scores: string; readonly probabilities?: string | undefined };
 
-/** Scores of both classes, if only the second has one: the first gets 0. */
+/** Turns the single score of a two-class model into two: the first class gets 0. */
 function withFirst({ node, constant }: Graph, second: string): string {
   const first = node('Mul', [second, constant([0])]);
   return node('Concat', [first, second], { how: { axis: 1 } });
@@ -80,7 +80,7 @@ function scoreLine(graph: Graph, rows: string, facts: Facts, find: Find): Scored
   const pair = (own: string) => (width === 1 ? withFirst(graph, own) : own);
   const map = find.floats('calibration');
   if (map.length === 0) return { scores: pair(line) };
-  // For two classes, the calibration takes a single score, that of the second class.
+  // For two classes, the calibration takes only the second class's score.
   const second = () => node('Gather', [line, graph.sizes([1])], { how: { axis: 1 } });
   const own = calibrated(graph, map.length === 2 && width > 1 ? second() : line, map);
   const sure = map.length === 2 ? withFirst(graph, own) : own;
@@ -88,7 +88,7 @@ function scoreLine(graph: Graph, rows: string, facts: Facts, find: Find): Scored
   return { scores: pair(line), probabilities: probable };
 }
 
-/** Conversions of the trees' sums to predicted numbers, as in assembly/trees/judge.ts. */
+/** Inverse link functions, from the trees' sum to the prediction, as in assembly/trees/judge.ts. */
 const links: Readonly<Partial<Record<TreesFacts['link'], (graph: Graph, sum: string) => string>>> =
   {
     exp: ({ node }, sum) => node('Exp', [sum]),

@@ -1,11 +1,11 @@
 // Writes trees as one ONNX operator, which adds up their leaves. A split by a set of categories becomes a chain of
-// nodes, each of which asks for one category:
+// nodes, each testing for one category:
 //
 //   in {a, b}?  ──►  = a? ─yes─► left
 //                      └no─► = b? ─yes─► left
 //                              └no─► right
 //
-// From version 1.21 on, ONNX Runtime joins neighbouring nodes of such chains if they ask for whole numbers up to 64,
+// From version 1.21 on, ONNX Runtime merges neighbouring nodes of such chains if they test for integers up to 64,
 // and then confuses leaves of different classes. So categories are written as numbers from `firstCode` on.
 import { SystemError } from '../../base/errors.ts';
 import { categoriesIn, treesIn, type Nodes } from '../trees/nodes.ts';
@@ -36,7 +36,7 @@ type Share = {
   readonly weight: number;
 };
 
-/** The chain of nodes for a split by categories. `next`: the first unused number of a node. */
+/** The chain of nodes for a split by categories. `next`: the first unused node id. */
 function chainOf(
   split: Nodes,
   { tree, id, next, categories }: Readonly<Record<'tree' | 'id' | 'next' | 'categories', number>>,
@@ -48,7 +48,7 @@ function chainOf(
     (code) => !isLeft.has(code),
   );
   const asksLeft = categories === 0 || left.length <= others.length;
-  // For an empty set the node asks for −1, which no category has.
+  // For an empty set the node tests for −1, which no category has.
   const asked = [...(asksLeft ? left : others)];
   if (asked.length === 0) asked.push(-1);
   const [yes, no] = asksLeft ? [child, child + 1] : [child + 1, child];
@@ -101,7 +101,7 @@ const sharesOf = (own: Nodes, tree: number, outputs: number): readonly Share[] =
       return adds.map(([to, weight]) => ({ tree, id, to, weight }));
     });
 
-/** Adds trees to a graph; returns the name of their sums for each row. `categoriesOf`: number of a column's categories. */
+/** Adds trees to a graph; returns the name of their per-row sums. `categoriesOf`: a column's category count. */
 export function sumTrees(
   { node, constant }: Graph,
   rows: string,

@@ -1,5 +1,5 @@
-// Programs with clocks or a schedule of their own as complete models: they declare labels, options and predictions
-// like programs in the short form.
+// Makes a complete model of a program that has its own clocks or schedule. It declares labels, options and predictions
+// as short-form programs do (define.ts).
 import type { Labelling } from '../../data/dataset.ts';
 import type { DocumentRow } from '../../data/rows/documents.ts';
 import type { RatingRow } from '../../data/rows/ratings.ts';
@@ -22,7 +22,7 @@ export type Declared = {
 type AnyRow = SampleRow & RatingRow & DocumentRow;
 
 type Declaring<Options> = Scoring<Options, AnyRow> & {
-  /** Kind of the rows' `y`: `class` (default): the number of a class; `number`: the label as a number; `none`. */
+  /** Meaning of a row's `y`: a class index (`class`, the default), a number (`number`), or nothing (`none`). */
   readonly labels?: Labelling;
   /** Default number of passes, in `ctx.options.passes`. */
   readonly passes?: number;

@@ -1,5 +1,5 @@
-// Programs in their short form: the steps that all passes over data share are done here, and the result is a program
-// like any other.
+// The short form of user programs: `defineSamples` and its siblings. They add the loop over passes, the sums and the
+// stopping rule, and return an ordinary program.
 //
 //   pass k   push ── ctx.rows(), ctx.sum() ──▶ … all partitions, `batch` rows of each a clock
 //            all have finished ── totals ──▶ reported, and passed to stop(now, before)
@@ -50,7 +50,7 @@ export type Learning<O extends Declarations, State, Data, Row, Own = OwnState> =
   readonly batch?: number | ((setup: Known<Given<O>, Data>) => number);
   tables(setup: Known<Given<O>, Data>): readonly TableSpec[];
   /**
-   * First values of `ctx.own`, which a partition keeps from push to push: typed arrays by name. They are saved with the
+   * Initial value of `ctx.own`, which a partition keeps between pushes: typed arrays by name. They are saved with the
    * run. `rows`: number of rows of the partition.
    *
    *     own: ({ data }) => ({ u: new Float64Array(data.columns) }),
@@ -64,7 +64,7 @@ export type Learning<O extends Declarations, State, Data, Row, Own = OwnState> =
     ctx: Omit<Context<Given<O>>, 'data'> & OwnRows & { readonly data: Data; worker: number },
   ): State;
   /**
-   * For tables with access `rows`: numbers of the rows that the next push will read, by table. `ctx.prng` draws the
+   * For tables with access `rows`: indices of the rows that the next push will read, by table. `ctx.prng` draws the
    * same numbers here as in `push`.
    *
    *     reads: (ctx) => ({ items: Array.from(ctx.ratings(), ({ item }) => item) }),
@@ -90,7 +90,7 @@ export type Loading<Row> = {
    * Returns the rows of a file: plain data, as a list or one by one with `yield`. Each host calls it once, and the
    * rows are then distributed over the partitions.
    *
-   * A function with two parameters reads only a share of the file: number `part` of `parts`, from 0. It is called for
+   * A function with two parameters reads only a share of the file: share `part` (from 0) of `parts`. It is called for
    * each partition, on the partition's host, and may return rows of any kind.
    */
   load(path: string, share: FileShare): Iterable<Row>;
@@ -312,7 +312,7 @@ function define(kind: Kind, program: object): OwnProgram {
  *       predict: ({ w }, row) => row.dot(w[0]),
  *     });
  *
- * `labels`: 'class' (default): `y` is the number of a class, and `predict` returns such a number, or a score for each
+ * `labels`: 'class' (default): `y` is the index of a class, and `predict` returns such an index, or a score for each
  * class. 'number': `y` is a number. 'none': labels are not read.
  */
 export function defineSamples<
@@ -344,10 +344,10 @@ export function defineDocuments<
 }
 
 /**
- * A program that reads its files itself: `load` returns the rows of a file, and `ctx.rows()` has those of the push's
- * partition. It can be trained, and evaluates itself.
+ * A program that reads its files itself: `load` returns the rows of a file, and `ctx.rows()` returns the rows of the
+ * push's partition. It can be trained, and evaluates itself.
  *
- *     load: (path) => readFileSync(path, 'utf8').split('\\n'),
+ *     load: (path) => readFileSync(path, 'utf8').split('\n'),
  */
 export function defineRows<
   Row,

@@ -29,10 +29,10 @@ export function openIncrements(
   placeOf: (table: string, row: number) => number,
 ) {
   const views = new Map<string, { readonly view: View; readonly places: Map<number, number> }>();
-  /** `isWhole`: the table has whole numbers. */
+  /** `isWhole`: the table holds i32 values. */
   const open = (view: View, isWhole: boolean, changes: Map<number, number>): View => {
     const words = isWhole ? i32 : f32;
-    /** Place of the collected increments of a row. */
+    /** Index in `words` of a row's collected increments. */
     const changesOf = (row: number): number => {
       const known = changes.get(row);
       if (known !== undefined) return known;

@@ -15,7 +15,7 @@ export type Declarations = Readonly<Record<string, OptionDeclaration>>;
 
 type Widened<T> = T extends number ? number : T extends boolean ? boolean : string;
 
-/** Values that a program reads: numbers, texts and truth values. */
+/** Values that a program reads: numbers, strings and booleans. */
 export type ValuesOfDeclared<O extends Declarations> = {
   readonly [Name in keyof O]: Widened<O[Name]['default']>;
 };

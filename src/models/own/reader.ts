@@ -16,7 +16,7 @@ export type ReaderOptions = {
   readonly last: number;
 };
 
-/** Buffer with the number of rows and the place of each partition: 2 × f64. */
+/** Buffer with the row count and the address of each partition: 2 × f64. */
 export const partsBuffer = 'parts';
 
 /** The rows of a file. @throws ERR_PROGRAM if `load` returns something else */

@@ -5,7 +5,7 @@ import { openRows } from '../contract/filed-rows.ts';
 export type Row = Float32Array | Int32Array;
 type Read = (row: number) => Row;
 
-/** A list that creates its rows when they are read. All functions of arrays work on it. */
+/** A list that creates its rows when they are read. All array methods work on it. */
 function listOnDemand(length: number, read: Read): readonly Row[] {
   const rowOf = (key: string | symbol): Row | undefined => {
     const row = typeof key === 'string' ? Number(key) : NaN;

@@ -1,4 +1,4 @@
-// Scores rows with the trained tables of a user's program, by its function for one row. One clock, data-parallel;
+// Scores rows with the trained tables of a user's program, by calling its `predict`. One clock, data-parallel;
 // every host scores its own rows.
 //
 //   { tables, options } ─▶ scores: rows × f64      sums: errors, labels, squares, right, known
@@ -15,8 +15,8 @@ export type TrainedTables = Readonly<Record<string, readonly Row[]>>;
 
 export type Scoring<Options, Row> = {
   /**
-   * Predicts a row with the trained tables: returns a number; for classes the number of a class, or a score for each
-   * class, of which the largest wins. With this function the model can predict and be evaluated, also after it was
+   * Predicts a row with the trained tables: returns a number; for classes a class index, or a score for each
+   * class (the largest wins). With this function the model can predict and be evaluated, also after it was
    * saved.
    */
   predict?(tables: TrainedTables, row: Row, options: Options): number | ArrayLike<number>;
@@ -39,7 +39,7 @@ export function tablesOf({ f32, i32 }: Arena, tensors: readonly Tensor[]): Train
   return Object.fromEntries(tables);
 }
 
-/** Yields the number and the label of each row with a known label. */
+/** Yields each row with its label, for any kind of data. */
 function* known(
   data: Dataset,
   ctx: OwnRows,

@@ -37,7 +37,7 @@ function namesIn(read: ReadRow): readonly string[] {
   return text === '' ? [] : (JSON.parse(text) as string[]);
 }
 
-/** Totals of a pass, which count from 1; undefined while some partitions are missing. */
+/** Totals of a pass, where passes count from 1; undefined while some partitions are missing. */
 export function totalsOf(read: ReadRow, partitions: number, pass: number): Sums | undefined {
   const names = namesIn(read);
   const from = (pass % 2) * width;

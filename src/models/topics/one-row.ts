@@ -1,5 +1,5 @@
-// The topics of one document, in the caller's thread. With the same random numbers the topics are the same as those
-// of shared/sampler.ts; assembly/topics/sampling.ts has the formulas.
+// Infers the topics of one document in the caller's thread. Given the same random numbers, the result matches
+// shared/sampler.ts. assembly/topics/sampling.ts has the formulas.
 import { createPrng } from '../../base/prng.ts';
 import type { WordTopics } from './shared/trained-topics.ts';
 import { chains, seed, sweeps, type Sweeps } from './shared/unseen.ts';

@@ -1,12 +1,12 @@
 // mlr: multinomial logistic regression, L2, dense and sparse, any number of classes.
 //
 //   objective   `formula` below
-//   gap         (objective − dual) / objective: its distance from the optimum is at most this share
-//   warm start  weights and intercepts; batch then descends, for an ascent begins with duals
+//   gap         (objective − dual) / objective: an upper bound on the relative distance from the optimum
+//   warm start  weights and intercepts; the batch solver then uses descent, because ascent starts from duals
 //   solvers     batch: src/models/linear/mlr/batch/program.ts      sgd: src/models/linear/mlr/sgd.ts
 //               two classes: ../logistic/solver/program.ts, by odds.ts
-//               several hosts share the vectors over the columns of wide sparse rows: ../logistic/solver/program.ts.
-//               One host keeps them whole, in f32: that takes half of the time and of the memory.
+//               wide sparse rows on several hosts: ../logistic/solver/program.ts, which spreads the vectors over them.
+//               A single host keeps the vectors whole, in f32: that takes half the time and half the memory.
 import { SystemError } from '../../../base/errors.ts';
 import { partitionsFor, soloWorld, type World } from '../../../base/world.ts';
 import type { Samples } from '../../../data/dataset.ts';
@@ -66,15 +66,15 @@ type Solved = {
   readonly run: RunResult;
   readonly weights: number;
   readonly passes: number;
-  /** Relative distance of the objective from the optimum, at most. */
+  /** Upper bound on the objective's relative distance from the optimum. */
   readonly gap: number | null;
-  /** Measures of the certificate on the training rows, in f64 at `weights`. */
+  /** Objective and misclassified training rows at `weights`, as the certificate computed them in f64. */
   readonly measured: { readonly objective: number; readonly wrong: number } | undefined;
   /** True if the solver ended before its passes were used up. */
   readonly stalled: boolean;
 };
 
-/** Partitions of the solver. On several hosts they are those by which rows were distributed. */
+/** Number of partitions for the batch solver. On several hosts it must match how the rows were distributed. */
 function batchCut(
   world: World,
   { data, partitions }: Pick<Request, 'data' | 'partitions'>,
@@ -84,8 +84,8 @@ function batchCut(
 }
 
 /**
- * The method of a run. A round of the ascent visits rows of all partitions, so several hosts descend, and so does a
- * run that goes on from a state of several hosts.
+ * Chooses the batch method. A round of the ascent visits rows of all partitions, so runs on several hosts use descent.
+ * So does a run that resumes a checkpoint written by several hosts.
  */
 function batchMethod({ world, keeping }: Session, { method }: Values): MlrBatchOptions['method'] {
   if (world.size === 1) return (keeping?.hosts ?? 1) > 1 ? 'descent' : method;
@@ -100,8 +100,8 @@ const firstWeights = (from: TrainedModel | undefined) =>
   };
 
 /**
- * The solver of logistic, for two classes, and for several hosts that share the vectors over the columns of wide
- * sparse rows.
+ * Trains with the solver of `logistic`. Used for two classes, and for wide sparse rows whose vectors are spread over
+ * several hosts.
  */
 async function solveLogistic(session: Session, request: Request): Promise<Solved> {
   const { data, options, from, tolerance = defaultTolerance, passes = batchPasses } = request;
@@ -129,7 +129,7 @@ async function solveBatch(session: Session, request: Request): Promise<Solved> {
     throw new SystemError('ERR_CONFIG', `${rule}, got ${lambda}: use --solver sgd for no penalty`);
   }
   const isAuto = request.options.method === 'auto';
-  // Earlier versions solved two classes as they do more, and their states go on so.
+  // A two-class checkpoint that an earlier release wrote with `mlrBatch` resumes with that solver.
   const isLogistic = haveOdds(data) && session.keeping?.next?.program !== mlrBatch.name;
   if (isAuto && (isLogistic || (await haveSharedVectors(session, data, lambda)))) {
     return solveLogistic(session, request);
@@ -160,7 +160,7 @@ async function solveBatch(session: Session, request: Request): Promise<Solved> {
   };
 }
 
-/** Adds up the reports of the partitions on this host; reports the mean loss when all their rows are in. */
+/** Adds up the reports of the partitions on this host; reports the mean loss once all their rows are counted. */
 function passProgress(session: Session, rows: number, passes: number): Session['onEvent'] {
   const sums = new Map<number, { loss: number; rows: number }>();
   return (event, thread) => {
@@ -176,7 +176,7 @@ function passProgress(session: Session, rows: number, passes: number): Session['
   };
 }
 
-/** The rows of a model's weights, a feature each, and the intercepts behind them. */
+/** Initial table rows from a trained model: one row of weights per feature, then the intercepts. */
 function firstRows({ host }: Session, from: TrainedModel, data: Samples): FirstRows {
   const { columns, classes } = data;
   const [weights, intercept] = [tensorAt(from, 'weights'), tensorAt(from, 'intercept')];
@@ -230,8 +230,8 @@ async function objectiveAt(
 }
 
 /**
- * Weights of few rows need a penalty. Chosen on half of 26 public tables by held-out accuracy and log loss, held on
- * the others.
+ * Few rows need a stronger penalty. Tuned on half of 26 public tables by held-out accuracy and log loss, and confirmed
+ * on the other half.
  */
 const defaultLambda = (data: Samples) => Math.max(1e-4, 0.3 / weightOf(data));
 

@@ -1,12 +1,12 @@
-// Two classes of mlr as logistic regression, whose solver is faster: it has one weight u = w₂ − w₁ for each column. At the
-// optimum w₁ = −w₂, so λ/2 (‖w₁‖² + ‖w₂‖²) is λ/4 ‖u‖², the penalty of logistic with λ/2. Objective and gap are the same.
+// Solves two-class mlr as logistic regression, which is faster: it has one weight u = w₂ − w₁ per column. At the
+// optimum w₁ = −w₂, so λ/2 (‖w₁‖² + ‖w₂‖²) is λ/4 ‖u‖², the penalty of logistic with λ/2. Objective and gap are equal.
 import type { Samples } from '../../../data/dataset.ts';
 import { tensorAt, type FirstWeights } from '../../contract/begin.ts';
 import type { Session, TrainedModel } from '../../contract/model.ts';
 import { isBroad } from '../logistic/solver/layout.ts';
 import { mlrShape } from './shape.ts';
 
-/** True if the solver of logistic is the faster one. Measured: on broad rows the ascent of mlr takes less time. */
+/** True if the solver of logistic is faster. On very wide sparse rows, mlr's dual ascent measured faster. */
 export const haveOdds = (data: Samples): boolean => data.classes.length === 2 && !isBroad(data);
 
 /** The weights u of a trained model of mlr. */
@@ -30,7 +30,7 @@ export function oddsOf(
   };
 }
 
-/** Writes −u/2 and u/2 to padded rows, a column each and the intercepts last; returns their place. */
+/** Writes −u/2 and u/2 to padded rows, one per column with the intercepts last; returns their address. */
 export function halvesOf({ host: { arena } }: Session, data: Samples, odds: number): number {
   const { rows, rowBytes } = mlrShape(data, true);
   const at = arena.allocate(rows * rowBytes);

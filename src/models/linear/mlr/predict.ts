@@ -1,5 +1,5 @@
-// Predicts and evaluates samples with the weights of a softmax: those of mlr, of logistic and of svm. Every host
-// reads its own rows, in a run of its own.
+// Predicts and evaluates samples with softmax weights; mlr, logistic and svm all use it. Every host reads its own
+// rows, in a separate run.
 import { together } from '../../../base/together.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import type { Metrics } from '../../contract/options.ts';
@@ -11,7 +11,7 @@ import { bufferOf, runHere, totalsOf } from '../../contract/run.ts';
 import { mlrEvaluate, type MlrEvaluateOptions } from './evaluate.ts';
 import { mlrShape } from './shape.ts';
 
-/** Facts that predictions with a model of classes need besides its weights. */
+/** The facts that a classifier needs for prediction, besides its weights. */
 export type ClassFacts = {
   readonly classes: readonly string[];
   readonly features: number;
@@ -26,10 +26,10 @@ export type Softmax = Omit<MlrEvaluateOptions, 'probabilities'>;
 /** `known`: rows whose label is a class of the model; the others have no loss and count as wrong. */
 type Totals = { loss: number; known: number; wrong: number };
 
-/** Places of the weights of a model, f32, and of its intercepts. `width`: classes that have some. */
+/** Addresses of a model's f32 weights and intercepts. `width`: the number of classes that have weights. */
 export type Places = Readonly<Record<'weights' | 'intercept' | 'width', number>>;
 
-/** Weights of a softmax as kernels read them: padded rows, the intercepts in the last. */
+/** Copies softmax weights into the layout that kernels read: padded rows, with the intercepts in the last row. */
 export function placeWeights(
   session: Session,
   { width, ...places }: Places,
@@ -39,7 +39,7 @@ export function placeWeights(
   const { rows, rowBytes } = mlrShape({ columns: features, classes }, intercept);
   const at = arena.allocate(rows * rowBytes);
   arena.wipe(at, rows * rowBytes);
-  // Of two classes, only the second may have weights.
+  // A two-class model may store weights for the second class only.
   const first = at + (classes.length - width) * 4;
   const packed = width * 4;
   kernels.rows_repack(features, packed, packed, rowBytes, places.weights, first);
@@ -97,7 +97,7 @@ export function metricsOf(totals: Totals, rows: number): Metrics {
   return { accuracy, ...(totals.known > 0 && { logLoss: totals.loss / totals.known }) };
 }
 
-/** The class of every row, and if asked for its probabilities. */
+/** Predicts each row's class and, on request, its probabilities. */
 export async function predictWith(
   session: Session,
   data: Samples,

@@ -1,4 +1,4 @@
-// mlr by mini-batch SGD under bounded staleness: the paper's data-parallel program, push alone.
+// mlr by mini-batch SGD under bounded staleness: the paper's data-parallel program, which needs only `push`.
 //
 //   min_W (1/n) Σ_i −c_i ln softmax(Wᵀx_i + b)_{y_i} + λ/2 ‖W‖²        c_i: the weight of the row, 1 on average
 //
@@ -25,7 +25,7 @@ export type MlrSgdOptions = {
   readonly learningRate: number;
   readonly batchSize: number;
   readonly passes: number;
-  /** Steps of every row of the weights (steps.ts): byte offset on this host; absent for programs that need none. */
+  /** Byte offset, on this host, of the step sizes of each weight row (steps.ts). If absent, all rows step alike. */
   readonly steps?: number;
 };
 
@@ -97,8 +97,8 @@ export const mlrSgd = defineProgram<MlrSgdOptions, PartitionWork, State>({
     const longest = data.storage === 'csr' ? shape.features : 0;
     const marks = arena.allocate(longest * 4 + 16);
     arena.i32.fill(-1, marks / 4, marks / 4 + longest);
-    // The largest possible batch may have very many entries: the room is bounded by rows of full length, or all
-    // entries of the data, whichever is less. Pages are lazy.
+    // The largest possible batch may have very many entries: reserve space for rows of full length, or for all
+    // entries of the data, whichever is less. Pages take memory only once they are touched.
     const entries = Math.min(data.nonzeros, batchRows * longest) * 4 + 16;
     const list = arena.allocate((shape.rows + 1) * 4 + 16);
     const positions = arena.allocate(entries);

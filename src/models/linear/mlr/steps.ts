@@ -1,8 +1,8 @@
-// The steps of mlr's SGD, column by column: how long they are and how weights decay.
+// Step sizes and weight decay of mlr's SGD, per column.
 //
-// SGD is fast where columns have the same scale and the mean 0. They seldom do, and a step on standardized data is
-// a step of another length on the original data: with a column's mean m and scale s, 1/s² as long, and along x − m
-// (assembly/models/softmax.ts). Objective and weights stay the user's.
+// SGD converges fast if columns have the same scale and mean 0, which is rare. So it steps as if the data were
+// standardized: for a column with mean m and scale s, the step is scaled by 1/s² and goes along x − m
+// (assembly/models/softmax.ts). Objective and weights still refer to the original data.
 import type { Samples } from '../../../data/dataset.ts';
 import type { Arena } from '../../../memory/arena.ts';
 import type { Session } from '../../contract/model.ts';
@@ -13,13 +13,13 @@ export type StepOptions = {
   readonly lambda: number;
   readonly intercept: boolean;
   readonly batchSize: number;
-  /** Undefined: from the data. */
+  /** If undefined, it is derived from the data. */
   readonly learningRate: number | undefined;
 };
 
 /** Bytes of a column's {length, length · decay, mean, 0} of f32, which mlr_sgd_step reads. */
 const stepBytes = 16;
-/** Number of columns that are examined before the event loop runs. */
+/** Number of columns to process before yielding to the event loop. */
 const turnColumns = 1 << 18;
 /** First step length on rows of mean square 1. Measured: much shorter ones learn too little in 10 passes. */
 const normalRate = 40;
@@ -93,7 +93,7 @@ async function eachColumn(columns: number, each: (column: number) => void): Prom
   }
 }
 
-/** Step lengths by column for a rate that suits data of the mean ‖x‖² `norm`. */
+/** Relative step size of each column, given a learning rate that suits rows whose mean ‖x‖² is `norm`. */
 async function lengthsOf(
   data: Samples,
   moments: ColumnMoments,
@@ -102,7 +102,7 @@ async function lengthsOf(
   const { rows, columns } = data;
   if (areAlike(moments, data)) return () => ({ length: 1, mean: 0 });
   const of = (column: number) => columnOf(moments, column, rows, intercept);
-  /** The mean square of rows whose columns have a spread of 1. */
+  /** Mean ‖x‖² of the rows after each column is scaled to spread 1. */
   const scaledNorm = async (ridge: number) => {
     let sum = 0;
     await eachColumn(columns, (column) => {
@@ -111,7 +111,7 @@ async function lengthsOf(
     });
     return sum || 1;
   };
-  // A column of tiny values would get steps by which its weight only decays.
+  // Without the ridge, a column of tiny values would get steps so large that its weight only decays.
   const ridge = (2 * lambda * rate * norm) / (await scaledNorm(0));
   const share = norm / (await scaledNorm(ridge));
   return (column) => {
@@ -121,7 +121,7 @@ async function lengthsOf(
   };
 }
 
-/** Steps of one length for all columns, which decay by λ. */
+/** The same step size for all columns, with weight decay λ. Returns the address of the steps. */
 export function evenSteps(arena: Arena, { rows, features }: MlrShape, lambda: number): number {
   const at = arena.allocate(rows * stepBytes);
   for (let row = 0; row < rows; row++) {
@@ -130,7 +130,7 @@ export function evenSteps(arena: Arena, { rows, features }: MlrShape, lambda: nu
   return at;
 }
 
-/** The first step's length, and the place of the columns' own in the host's memory. */
+/** Returns the initial learning rate, and the address of the per-column steps in the host's memory. */
 export async function planSteps(
   session: Session,
   data: Samples,
@@ -152,7 +152,7 @@ export async function planSteps(
     // Sparse rows only decay the columns of their batch: the rarer a column, the more it decays each time.
     const share = data.storage === 'csr' ? moments.count(column) / n : 1;
     const due = column < columns ? lambda / (touched(share, Math.min(batchSize, n)) || 1) : 0;
-    // A given rate may be too large: that must show as divergence, not as poor weights.
+    // The user's rate may be too large: that must show as divergence, not as poor weights.
     const most = options.learningRate === undefined ? decayMax / (learningRate * length || 1) : 1e3;
     const decay = Math.min(due, most);
     f32.set([length, length * decay, mean, 0], (steps + column * stepBytes) / 4);

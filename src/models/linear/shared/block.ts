@@ -6,10 +6,10 @@
 //     sweeps of coordinate descent ⇄ conjugate gradients on the free ones, until they are optimal
 //   ─▶ gradients of the whole block ─▶ new violations: again
 //
-// Correlated variables are solved together here, where updates of each alone need many steps; the
-// price is a matrix with the square of the block's size.
+// Correlated variables are solved together here; updating them one by one would take many steps. The
+// price is a matrix that is quadratic in the block's size.
 //
-// The slots' memory belongs to the caller: g and u are read and written, `work` is blockBytes.
+// The caller owns the memory: g and u are read and written, and `work` must have `blockBytes` bytes.
 import type { Context } from '../../../program/program.ts';
 import { align } from '../../../memory/address.ts';
 import { call } from '../../call.ts';
@@ -25,19 +25,19 @@ export type Block = {
   readonly l2: number;
   readonly g: number;
   readonly u: number;
-  /** Unit of each variable's violation; ones when absent. */
+  /** Per-variable scale in which violations are measured; 1 if absent. */
   readonly units?: number;
   readonly work: number;
 };
 
 export type BlockEnd = {
-  /** The largest violation of optimality left, in its unit, by the gradients that G gives. */
+  /** The largest remaining violation of optimality, scaled by `units`, according to the quadratic model. */
   readonly violation: number;
-  /** Coordinate updates and steps of conjugate gradients, each times the active variables. */
+  /** Work done: (sweeps + conjugate-gradient steps) × active variables. */
   readonly updates: number;
 };
 
-/** Limits of the rounds of active sets, and of sweeps and steps within. */
+/** Limits on the active-set rounds, and on the sweeps and conjugate-gradient steps within a round. */
 const roundsMax = 20;
 const cyclesMax = 150;
 const sweepsPerCycle = 4;
@@ -45,13 +45,13 @@ const steps = { first: 8, most: 256 } as const;
 
 const padded = (count: number) => align(count, 4);
 
-/** Bytes of `work` of a block of up to `count` variables. */
+/** Size of `work` for a block of up to `count` variables. */
 export function blockBytes(count: number): number {
   const size = padded(count);
   return size * size * 4 + 12 * size * 8 + 64;
 }
 
-/** Places in `work`: the active part of G, its vectors, the list of active variables. */
+/** Addresses in `work`: the active part of G, its vectors, the list of active variables. */
 function openWork({ work, count }: Block) {
   const size = padded(count);
   const vector = (index: number) => work + size * size * 4 + index * size * 8;

@@ -12,10 +12,10 @@ export const classWeightOptions = {
   }),
 };
 
-/** Weight of a row of each class, or 'balanced' for the same weight of all classes. */
+/** Weight of a row of each class, or 'balanced' to give all classes the same total weight. */
 export type ClassWeights = readonly [number, number, ...number[]] | 'balanced';
 
-/** The weight of a row of each class, or that the classes' sums are to be equal. @throws ERR_CONFIG */
+/** The class weights that the options ask for. @throws ERR_CONFIG */
 export function weightsFrom(
   { classWeight, positiveWeight: positive }: ValuesOf<typeof classWeightOptions>,
   classes: number,

@@ -1,8 +1,8 @@
-// Columns of partitions that lie in the file of the rows, behind them: for rows that do not fit into memory. A column is
-// read when a kernel needs it, so where screening leaves few columns, a pass reads few.
+// Column storage on disk, for data that does not fit into memory. Each partition's columns follow the rows in the spill
+// file. A column is read only when a kernel needs it, so a pass reads little if screening leaves few columns.
 //
 //   file     │ rows │ columns of partition 0 │ columns of partition 1 │ …          each begins at a multiple of 64 bytes
-//   room     columns that one thread has read, one behind the other: for kernels they are columns 0, 1, …
+//   room     a thread's buffer for the columns it has read, back to back: kernels see them as columns 0, 1, …
 import { assert } from '../../../base/assert.ts';
 import { rangeOf } from '../../../base/ranges.ts';
 import type { SampleFile, Samples } from '../../../data/dataset.ts';
@@ -18,11 +18,11 @@ export type Room = {
   readonly numbers: number;
   /** First entry of each sparse column, and the end of the last one; i32. */
   readonly starts: number;
-  /** Number of columns, and bytes of their entries, at most. */
+  /** Capacity: the maximum number of columns, and of bytes for their entries. */
   readonly columns: number;
   readonly bytes: number;
   readonly entries: number;
-  /** A f64 for each column of the data. */
+  /** One f64 for each column of the data. */
   readonly sums: number;
 };
 
@@ -32,11 +32,11 @@ export type Columns = {
   /** Stored entries; rows × columns of dense data. */
   readonly nonzeros: number;
   readonly dense: boolean;
-  /** Length that vectors over the rows have: rows, or `stride` of dense columns, 0 at the end. */
+  /** Length of a vector over the rows: `rows`, or for dense columns their stride, padded with zeros. */
   readonly length: number;
   /**
    * Byte offsets in memory; for columns in a file, x and `entries` are offsets in the file. Dense columns have x,
-   * sparse columns have all other places. `order` follows `place`.
+   * sparse columns the other three. The array `order` is stored right after `place`.
    */
   readonly places: {
     readonly place: number;
@@ -48,12 +48,12 @@ export type Columns = {
   readonly file?: { readonly spill: SampleFile; readonly room: Room };
 };
 
-/** Columns by number: count × i32 at `at`. */
+/** A list of column indices: `count` i32 values at address `at`. */
 export type ColumnList = { readonly at: number; readonly count: number };
 
 export type FiledColumns = Columns & Required<Pick<Columns, 'file'>>;
 
-/** Number and place of the entries of column j of sparse data. */
+/** Count and address of the entries of column j of sparse data. */
 export function columnEntries(
   { arena }: { readonly arena: Pick<Arena, 'i32'> },
   { places }: Columns,
@@ -66,7 +66,7 @@ export function columnEntries(
 
 type Tools = Pick<Context<unknown>, 'arena'>;
 
-/** Places in the file are numbers of units: 4 bytes tell 256 GiB. */
+/** File offsets are counted in these units, so that 4 bytes can address 256 GiB. */
 export const unitBytes = 64;
 
 /** Bytes of the entries of a partition's columns, for average rows. */
@@ -90,7 +90,7 @@ function columnBytes(
   return 8 * cutSamples(arena, data, range).reduce((sum, { nonzeros }) => sum + nonzeros, 0);
 }
 
-/** Places in the file, in units, of the columns of this host's partitions; `bytes`: those of the largest one. */
+/** File offsets, in units, of the columns of each partition on this host. `bytes`: size of the largest partition. */
 export function planColumns(
   tools: Tools,
   data: Samples,
@@ -111,7 +111,7 @@ export function planColumns(
   return { units, bytes: most };
 }
 
-/** Bytes of a room, and the room in memory of its own. */
+/** Bytes that `openRoom` allocates. */
 export const roomBytes = ({ columns, bytes }: Pick<Room, 'columns' | 'bytes'>, all: number) =>
   8 * columns + 16 + bytes + 8 * all;
 
@@ -137,8 +137,8 @@ export function writeTo(
 }
 
 /**
- * Reads columns of a list from its `first` on, as many as have room, at most `most` bytes of them after the first one.
- * Returns their number.
+ * Reads listed columns into the room, from position `first` on. Stops when the room is full or `most` bytes would be
+ * exceeded, but always reads one column. Returns the number of columns read.
  */
 export function readListed(
   tools: Tools,
@@ -185,7 +185,8 @@ export function readNext(
 }
 
 /**
- * Packs sparse columns as sweep_pack does (assembly/linear/sweep.ts), to `to`. `firsts`: each partition's first place in v.
+ * Packs sparse columns at address `to`, as sweep_pack does (assembly/linear/sweep.ts). `firsts`: the index in v of each
+ * partition's first row.
  */
 export function packListed(
   tools: Tools & Pick<Context<unknown>, 'kernels' | 'poll'>,

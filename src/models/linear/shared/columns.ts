@@ -1,7 +1,7 @@
 // The columns of one partition of the samples (assembly/linear/columns.ts): sparse rows are sorted by column,
 // columns by length; dense ones are transposed. Everything that reads them is a partial sum over the partition's
-// rows; folded in partition order they have the same bits for any threads. Of rows in a file the columns are in a file, too
-// (column-file.ts).
+// rows. Folded in partition order, the sums have the same bits on any number of threads. If the rows are on disk, so
+// are the columns (column-file.ts).
 import { assert } from '../../../base/assert.ts';
 import { limits } from '../../../base/limits.ts';
 import type { Samples } from '../../../data/dataset.ts';
@@ -19,7 +19,7 @@ import {
 
 type Tools = Pick<Context<unknown>, 'arena' | 'kernels' | 'scratch' | 'poll'>;
 
-/** Cells of work of `columns_order`. */
+/** Number of buckets that the kernel `columns_order` needs as scratch. */
 const buckets = 1024;
 /** Scratch of a program that sorts columns. */
 export const columnsScratchBytes = buckets * 4;
@@ -27,16 +27,16 @@ export const columnsScratchBytes = buckets * 4;
 const chunkRows = 4096;
 /** Entries of one kernel call: about a millisecond. */
 const chunkEntries = 1 << 19;
-/** Bytes of columns that are read from a file at once, unless one has more. */
+/** Maximum bytes read from the file at once, unless a single column is larger. */
 export const pieceBytes = 1 << 20;
 
 /** Largest number of rows in a partition: a vector over them is half of a core's cache of 1 MB. */
 const partitionRowsMax = 1 << 16;
 
 /**
- * Partitions of one host's rows, from the data alone. Each has a sum for every column, so there are
- * few where a column has few entries; more where each has plenty for many workers, or where the
- * rows of a few would leave the cache: a visit of an entry then costs six times as much.
+ * Number of partitions for one host's rows, from the data alone. Each partition keeps a sum for every column, so short
+ * columns get few partitions. There are more if the columns are long enough for many workers, or if a partition's rows
+ * would not fit the cache: visiting an entry then costs six times as much.
  */
 export function columnPartitions(
   data: Pick<Samples, 'rows' | 'columns' | 'nonzeros' | 'storage'>,
@@ -48,7 +48,7 @@ export function columnPartitions(
   return Math.max(1, Math.floor(Math.min(worth, Math.max(4, many, rows / partitionRowsMax))));
 }
 
-/** Rows in order, some at a time: their number, the number of the first one, and its entry in a directory. */
+/** Consecutive chunks of rows: the row count, the index of the first row, and the address of its directory entry. */
 export type RowChunks = Iterable<readonly [count: number, first: number, directory: number]>;
 
 /** Builds the columns of rows [first, last), which lie on this host, in the arena. */
@@ -72,13 +72,13 @@ export function openColumns(ctx: Tools, data: Samples, range: Range): Columns {
 
 type Source = {
   readonly rows: number;
-  /** Of dense rows, all but the last are a multiple of 16. */
+  /** For dense rows, every chunk but the last has a multiple of 16 rows. */
   readonly chunks: RowChunks;
   /** Memory for the entries, or x. */
   entriesAt(bytes: number): number;
 };
 
-/** Builds columns of rows from any place. */
+/** Builds the columns from any source of rows. */
 export function buildColumns(ctx: Tools, data: Samples, source: Source): Columns {
   if (data.storage === 'csr') return sortEntries(ctx, data.columns, source);
   const { rows, chunks } = source;
@@ -102,7 +102,7 @@ function sortEntries(ctx: Tools, columns: number, { rows, chunks, entriesAt }: S
   const place = arena.allocate(Math.max(16, columns * 8));
   const order = place + columns * 4;
   const starts = arena.allocate((columns + 1) * 4);
-  // Counts the entries, until they have their places.
+  // `place` holds each column's entry count until the positions are known.
   arena.i32.fill(0, place / 4, place / 4 + columns);
   for (const [count, , at] of chunks) kernels.csr_count_columns(count, at, place);
   assert(scratch.bytes >= columnsScratchBytes, 'scratch has room for the buckets');
@@ -116,11 +116,11 @@ function sortEntries(ctx: Tools, columns: number, { rows, chunks, entriesAt }: S
   return { rows, columns, nonzeros, dense: false, length: rows, places };
 }
 
-/** Columns of one kernel call, from number `first` of a list on: its arguments. */
+/** Arguments of one kernel call: `count` columns, from position `first` of a list on. */
 type Piece = Columns['places'] & {
   readonly first: number;
   readonly count: number;
-  /** Numbers of the columns; 0: `place` and `starts` are those of the next positions, or x of the next columns. */
+  /** Address of the column indices. 0 for consecutive columns: `place` and `starts`, or x, then point at the first. */
   readonly list: number;
 };
 
@@ -138,7 +138,7 @@ function* pieces(ctx: Tools, columns: Columns, list: ColumnList | 'all'): Genera
       first += piece.count;
       continue;
     }
-    // None after the first is longer than it.
+    // Columns are sorted by length, so the first of a piece is its longest.
     const length = sorted ? lengthAt(ctx, places.starts + 4 * first) : mean;
     const step = Math.max(1, Math.floor(chunkEntries / Math.max(1, length)));
     const some = { first, count: Math.min(step, count - first) };
@@ -148,7 +148,7 @@ function* pieces(ctx: Tools, columns: Columns, list: ColumnList | 'all'): Genera
   }
 }
 
-/** Places of the columns from position `first` on. */
+/** Addresses of the columns from position `first` on. */
 function nextPlaces({ dense, length, columns, places }: Columns, first: number) {
   if (dense) return { ...places, x: places.x + first * length * 4 };
   const { place, starts } = places;
@@ -183,7 +183,7 @@ function lengthAt({ arena }: Tools, start: number): number {
   return readInteger(arena, start + 4) - readInteger(arena, start);
 }
 
-/** Bytes of a file that are read in order in the time that it takes to look up a column elsewhere. */
+/** Cost of one seek, as the number of bytes that a sequential read gets in the same time. */
 const seekBytes = 1 << 13;
 
 /** True if reading all columns of a file takes less time than reading the columns of a list. */
@@ -228,13 +228,13 @@ export function addColumns(
   }
 }
 
-/** Places of the moments, f64 for each column; 0 for those that are not wanted. */
+/** Addresses of the moments, one f64 per column. An address of 0 skips that moment. */
 export type Moments = {
-  /** f64 per row; 0: ones. */
+  /** Address of the row weights, f64; 0 if all are 1. */
   readonly weights?: number;
-  /** Σ of the weights of the partition's rows; its rows by default. */
+  /** Total weight of the partition's rows. Default: the number of rows. */
   readonly total?: number;
-  /** f64 per column: squares are taken about it; 0: about 0. */
+  /** Address of the column centres, f64, which are subtracted before squaring; 0 for no centring. */
   readonly centres?: number;
   readonly sums: number;
   readonly squares: number;

@@ -1,11 +1,11 @@
-// Effects of the columns of a linear model: of a typical change, and of each value.
+// How each column of a linear model affects the score: for a typical change of the column, and for each of its values.
 import type { FeatureColumn } from '../../../data/table/schema.ts';
 import { normalWidth } from '../../../judging/margins.ts';
 import type { Effects, Point } from '../../explain/explanation.ts';
 import { valueText, wordTexts, type Field } from '../../explain/fields.ts';
 import { momentsOf, puts, type Moments, type Opened } from './lines.ts';
 
-/** A power of ten that is about a deviation: a change that is neither tiny nor beyond all rows. */
+/** A power of ten near the standard deviation: a change that is neither tiny nor outside the data's range. */
 function stepOf(deviation: number): number {
   return deviation > 0 ? 10 ** Math.floor(Math.log10(2 * deviation)) : 1;
 }
@@ -16,7 +16,7 @@ const days = [
   [1, '1 day later'],
 ] as const;
 
-/** A change of a number, in words, and its size. */
+/** A typical change of a numeric column: its description, and its size. */
 function changeOf(feature: FeatureColumn | undefined, { mean, deviation }: Moments) {
   const kind = feature?.kind;
   if (kind === 'truth') return ['yes, not no', 1] as const;
@@ -28,7 +28,7 @@ function changeOf(feature: FeatureColumn | undefined, { mean, deviation }: Momen
   if (kind === 'words') {
     return [wordTexts[1], mean > 0 ? (mean ** 2 + deviation ** 2) / mean : 1] as const;
   }
-  // Only a column of 0 and 1 varies as much as that.
+  // A variance of mean × (1 − mean) indicates a column of 0 and 1.
   const isFlag = Math.abs(deviation ** 2 - mean * (1 - mean)) < 1e-4 * deviation ** 2;
   const size = isFlag ? 1 : Number(stepOf(deviation).toPrecision(1));
   return [`${valueText(feature, size)} more`, size] as const;
@@ -46,7 +46,7 @@ function marginOf({ errors }: Opened, columns: readonly number[], size = 1) {
   return own.every((error) => error > 0) && { margin: size * normalWidth * Math.hypot(...own) };
 }
 
-/** Effects of a category, against the others. */
+/** Effects of a categorical field: each category's coefficient, and the contrast between the two extremes. */
 function effectsOfCategories(opened: Opened, field: Field, categories: readonly string[]): Effects {
   const { weightOf, addsBetween } = opened;
   const valueOf = (column: number) => categories[field.columns.indexOf(column)] ?? 'missing';
@@ -94,7 +94,7 @@ export function effectsOf(opened: Opened, field: Field): Effects {
   };
 }
 
-/** The mean score by the value of a field, while all others stay as they are. */
+/** Partial dependence: the mean score as a function of one field's value, with all other fields unchanged. */
 export function curveOf(opened: Opened, field: Field): readonly Point[] {
   const { feature, columns } = field;
   const { seen, meanAfter } = opened;
@@ -117,7 +117,7 @@ export function curveOf(opened: Opened, field: Field): readonly Point[] {
   const spread = seen === undefined ? 1 : deviation;
   const first = Math.max(seen?.least[column] ?? -Infinity, mean - 2 * spread);
   const last = Math.min(seen?.most[column] ?? Infinity, mean + 2 * spread);
-  // A column whose ends are whole numbers counts something: nobody has 4.2 tickets.
+  // A column whose minimum and maximum are integers is taken as a count: nobody has 4.2 tickets.
   const isWhole = Number.isInteger(seen?.least[column]) && Number.isInteger(seen?.most[column]);
   const grain = Math.max(stepOf(spread) / 10, isWhole && spread >= 1 ? 1 : 0);
   const values = Array.from({ length: 5 }, (_, i) => {

@@ -1,5 +1,5 @@
-// Facts for explanations from the training of linear models: the standard error of each weight, and the mean
-// prediction.
+// Statistics that the training of a linear model saves for explanations: the standard error of each weight, and the
+// mean prediction.
 import { together } from '../../../base/together.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import type { NumberLoss } from '../../../judging/losses.ts';
@@ -20,19 +20,19 @@ import {
   type Moments,
 } from './standard-errors.ts';
 
-/** Most products of two cells: about 20 ms. */
+/** Maximum number of multiplications for the second moments: about 20 ms. */
 const productsMax = 1e7;
 const rowsMax = 5_000;
-/** Least number of rows for each column: fewer give estimates that say too little. */
+/** Minimum number of sampled rows per column: with fewer, the estimates are too noisy. */
 const rowsForColumn = 10;
 
-/** Copies of some rows, one behind the other. */
+/** Dense copies of the sampled rows. */
 type Kept = Readonly<Record<'cells' | 'targets' | 'weights' | 'offsets', Float64Array>>;
 
-/** Of two classes, what is known of the second says all. */
+/** Two classes need only one output: the second class. */
 const outputsOf = ({ classes }: Samples) => (classes.length > 2 ? classes.length : 1);
 
-/** Every n-th row is looked at. Undefined: there are too many columns. */
+/** Returns n, for sampling every n-th row. Undefined if there are too many columns. */
 function stepOf(data: Samples): number | undefined {
   const { rows, columns } = data;
   const products = outputsOf(data) * (columns + 1) ** 2;
@@ -41,7 +41,7 @@ function stepOf(data: Samples): number | undefined {
   return Math.ceil(rows / most);
 }
 
-/** Copies every n-th row before a training, which may scale them where they lie. */
+/** Copies every n-th row before training, which may scale the rows in place. */
 async function keepRows(session: Session, data: Samples, step: number): Promise<Kept> {
   const { f32, f64, i32 } = session.host.arena;
   const { columns, labels, weights, offsets } = data;
@@ -66,7 +66,7 @@ async function keepRows(session: Session, data: Samples, step: number): Promise<
   return { ...kept, targets: kept.targets.subarray(0, rows) };
 }
 
-/** `width`: classes with weights. */
+/** `width`: the number of classes that have weights; 0 for regression. */
 function linesOf(session: Session, { facts, tensors }: Learnt, width: number): Lines {
   const { weights = 0, intercept = 0 } = tensors as Readonly<Record<string, number>>;
   if (width === 0) {
@@ -133,7 +133,7 @@ const rounded = (x: number) => Number(x.toPrecision(4));
 /** `columns`: the columns with weights. */
 function estimateOf(sums: Sums, data: Samples, columns: readonly number[]): Estimate {
   const covariances = covariancesOf(sums);
-  // Errors shrink with the number of rows, of which these sums have a sample, and grow with the number of weights.
+  // Scale the variances from the sample to all rows, and correct for the degrees of freedom.
   const factor = (sums.rows / data.rows) * (data.rows / (data.rows - columns.length - 1));
   const errors = new Array<number>(data.columns).fill(0);
   const put = (column: number, error: number) => {
@@ -153,8 +153,8 @@ function estimateOf(sums: Sums, data: Samples, columns: readonly number[]): Esti
 }
 
 /**
- * Wraps `train`. `width`: classes with weights, 0 for numbers; undefined: the loss of a row does not depend on its
- * class.
+ * Wraps `train` to add the estimates to the model's facts. `width` returns the number of classes that have weights,
+ * 0 for regression, or undefined if the estimates do not apply, as with the class weights of `logistic`.
  */
 export function estimating<Values>(
   train: Train<Values>,

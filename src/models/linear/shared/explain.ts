@@ -51,7 +51,7 @@ function sharesOf({ lines, one, means }: Opened, fields: readonly Field[], row: 
   };
 }
 
-/** `data`: rows that give the distribution of columns where the model does not store it. */
+/** `data` supplies the distribution of the columns if the model does not store it. */
 export function explainLines(
   { host }: Session,
   { facts: known }: TrainedModel,
@@ -77,8 +77,8 @@ export function explainLines(
     return { ...all[i]!, gain: swings[i]! / together };
   });
   /**
-   * A change that few rows have, such as a rare category, may be large although the scores of all rows hardly vary by
-   * it.
+   * A field is minor only if its effect is small too: a rare category can have a large effect, although it adds little
+   * to the variation of the scores.
    */
   const isMinor = ({ gain }: Weighed, adds: number) => {
     const least = minorShare * most;
@@ -101,7 +101,7 @@ export function explainLines(
 
 const odds = { what: 'log odds of', unit: 'log odds' } as const;
 
-/** Models whose scores are the logarithms of odds. */
+/** Explains a classifier whose scores are log odds. */
 export function explainClass(
   session: Session,
   trained: TrainedModel,

@@ -1,16 +1,16 @@
-// Second moments of the columns of some slots (assembly/linear/gram.ts), over all partitions that lie on this host:
-// their memory is shared, so rows of G are divided among the host's workers.
+// The Gram matrix G of the columns that occupy a block's slots (assembly/linear/gram.ts), summed over all partitions
+// on this host. The partitions share memory, so the host's workers divide the rows of G among them.
 //
 //   compactColumns  by partition   the new slots' entries by row (sparse data only)
 //   gramRows        by row of G    this host's part of the new columns of G
 //   placeGram       the scheduler  adds the hosts' parts up and mirrors them
 //
-// Columns in a file are read for some partitions at a time, which add to sums that stay:
+// Columns on disk are read a few partitions at a time, and each batch is added to running sums:
 //
 //   readSlots      by partition   the slots' columns, the new ones also by row
 //   gramRows       by row of G    adds these partitions
 //
-// G is only computed where it is new: a slot keeps its place until the slots are cleared.
+// Only the new part of G is computed: a column keeps its slot until all slots are cleared.
 import { align, readAddress } from '../../../memory/address.ts';
 import type { Arena } from '../../../memory/arena.ts';
 import { gramDenseBytes, gramSumsBytes } from '../../../memory/products.ts';
@@ -21,25 +21,25 @@ import { readListed, type Columns, type FiledColumns } from './column-file.ts';
 
 type Tools = Pick<Context<unknown>, 'arena' | 'kernels' | 'poll' | 'scratch'>;
 
-/** Contents of the slots, by slot: column (i32), mean under the weights and scale (f64). */
+/** Addresses of three arrays, indexed by slot: the column (i32), its weighted mean and its scale (f64). */
 export type Slots = { readonly list: number; readonly centres: number; readonly scales: number };
 
 /** New slots: `count` of them from slot `base` on. */
 export type NewSlots = { readonly base: number; readonly count: number };
 
-/** Bytes of a partition's line in a table of places. */
+/** Bytes of a partition's entry ("line") in the table of column addresses. */
 export const placesBytes = 32;
-/** Rows of G in one call: many, which share what a call has packed, or read into a core's cache. */
+/** Minimum and maximum rows of G per kernel call. More rows reuse more of the data that the call packs or caches. */
 const [fewRows, manyRows] = [16, 64];
 /** Multiply-adds of a call that takes some tenths of a second; a thread can only be stopped between calls. */
 const callMost = 2 ** 29;
-/** New slots of one call: dense products keep their sums for each in scratch. */
+/** Maximum number of new slots per call: dense products keep the sums of each in scratch. */
 export const gramNewMax = 1024;
 /** Scratch of a program that computes G. */
 const scratchSums = gramSumsBytes(manyRows, gramNewMax);
 export const gramScratchBytes = scratchSums + gramDenseBytes(manyRows, gramNewMax);
 
-/** Writes a partition's line: where its columns are, and room for `compactColumns`. */
+/** Writes a partition's line: the addresses of its columns, and of the memory allocated here for `compactColumns`. */
 export function writePlaces(arena: Arena, columns: Columns, at: number): void {
   const { rows, length, dense, nonzeros, places } = columns;
   const rowStart = dense ? 0 : arena.allocate((rows + 1) * 8);
@@ -48,20 +48,20 @@ export function writePlaces(arena: Arena, columns: Columns, at: number): void {
   arena.i32.set([rows, length, place, starts, entries, x, rowStart, byRow], at / 4);
 }
 
-/** The same of columns in a file: its units take the place of an address. */
+/** Like `writePlaces`, for columns on disk: the file offset, in units, replaces the address. */
 export function writeFiled(arena: Arena, columns: Columns, unit: number, at: number): void {
   const { rows, length, dense, places } = columns;
   const where = dense ? [0, unit] : [unit, 0];
   arena.i32.set([rows, length, places.place, places.starts, ...where, 0, 0], at / 4);
 }
 
-/** Bytes of the entries by row of columns in a file. */
+/** Bytes needed to rearrange columns from disk by row. */
 export const byRowBytes = ({ rows, entries }: Readonly<Record<'rows' | 'entries', number>>) =>
   (rows + 2) * 8 + entries;
 
 /**
- * Reads a partition's columns of all slots, and writes its line: there they have the numbers of their slots. `byRow`:
- * memory for the new ones by row.
+ * Reads a partition's columns for all slots from disk, and writes its line. The columns read are indexed by slot.
+ * `byRow`: memory for the new columns, rearranged by row.
  */
 export function readSlots(
   ctx: Tools,
@@ -90,7 +90,7 @@ export function readSlots(
   ctx.kernels.gram_compact(count, numbers + base * 4, line, byRow + (rows + 1) * 4);
 }
 
-/** Puts the new slots' entries of one partition together by row. */
+/** Rearranges one partition's entries of the new slots by row. */
 export function compactColumns(
   ctx: Tools,
   { places, columns }: { readonly places: number; readonly columns: Columns },
@@ -106,7 +106,7 @@ export type GramRows = NewSlots & {
   /** The lines of this host's partitions, and how many. */
   readonly places: number;
   readonly partitions: number;
-  /** Place of every partition's weights, f64 per row: an i32 each. 0: ones. */
+  /** Address of an i32 array that points to each partition's row weights (f64). 0 if all weights are 1. */
   readonly weights: number;
   readonly dense: boolean;
   /** Σ of the weights of these partitions' rows. */
@@ -117,8 +117,8 @@ export type GramRows = NewSlots & {
   /** (base + count) × count f32, row k at k · count: this host's part. */
   readonly part: number;
   /**
-   * Place of the sums, where the partitions come in several turns: f64 for each new slot, their number rounded up to a
-   * multiple of 4, for each row of G.
+   * Set if the partitions come in several batches. `sums` is the address of the running sums: for each row of G, one
+   * f64 per new slot, padded to a multiple of 4.
    */
   readonly turn?: { readonly sums: number; readonly isFirst: boolean; readonly isLast: boolean };
 };
@@ -126,7 +126,7 @@ export type GramRows = NewSlots & {
 /** Stages of a sum, as assembly/linear/gram.ts numbers them. */
 const stage = { begins: 1, ends: 2 } as const;
 
-/** Multiply-adds for a row of G. Of sparse columns it is an estimate: all have as many entries, anywhere. */
+/** Multiply-adds for a row of G. For sparse columns it is an estimate that assumes evenly spread entries. */
 function productsOf(
   { arena }: Tools,
   { places, partitions, dense, total, count }: GramRows,
@@ -167,7 +167,7 @@ export function gramRows(ctx: Tools, asked: GramRows): void {
   }
 }
 
-/** The groups of rows of G that a worker computes: in turns, as their costs differ. */
+/** The groups of rows of G that a worker computes. Groups are dealt round-robin because their costs differ. */
 export function* gramShare(size: number, worker: number, workers: number): Generator<Range> {
   const group = Math.min(manyRows, 4 * Math.ceil(size / (16 * workers)));
   for (let first = worker * group; first < size; first += workers * group) {

@@ -1,5 +1,5 @@
-// --updates independent of lasso, elastic-net and logistic: its options, and a run of linear-phases in place
-// of the model's own solver. No other model knows of that program.
+// --updates independent of lasso, elastic-net and logistic: its options, and a run of the program linear-phases in
+// place of the model's own solver. No other model uses that program.
 import { SystemError } from '../../../base/errors.ts';
 import { partitionsFor } from '../../../base/world.ts';
 import type { Samples } from '../../../data/dataset.ts';
@@ -56,7 +56,7 @@ export const independentOptions = {
 };
 
 const alone = 'without --updates independent';
-/** Options that only a solver of blocks uses. */
+/** Options that have no effect with `--updates joint`, each with the reason that the user is given. */
 export const jointOnly = {
   phaseSize: alone,
   dependencyThreshold: alone,
@@ -75,7 +75,7 @@ type Given = Pick<PhasesOptions, 'loss' | 'classWeights' | 'relativeTo' | 'from'
   readonly tolerance: number;
 };
 
-/** Options of the model that it reads. */
+/** The model's options that this solver reads. */
 type Values = ValuesOf<typeof independentOptions> & {
   readonly intercept: boolean;
   readonly standardize: boolean;
@@ -129,7 +129,7 @@ export function refuseWeights({ weights }: Samples): void {
   throw new SystemError('ERR_CONFIG', `${rule}: leave --weights out, or use --updates joint`);
 }
 
-/** Solves it by phases of independent updates. */
+/** Trains the model by phases of independent updates. */
 export async function solveIndependent(
   session: Session,
   request: Request,

@@ -1,6 +1,5 @@
-// Intervals around the numbers of linear models, by the errors of rows that a model has not seen (split conformal
-// prediction, Lei et al. 2018). Errors of counts and amounts are taken as shares of their usual spread, which grows
-// with the mean.
+// Prediction intervals for linear regression models, from the errors on held-out rows (split conformal prediction,
+// Lei et al. 2018). For counts and amounts, each error is divided by its expected spread, which grows with the mean.
 import type { Samples } from '../../../data/dataset.ts';
 import { crossSplits, holdBack } from '../../../judging/splits.ts';
 import { checkInterval } from '../../contract/number-loss.ts';
@@ -9,7 +8,7 @@ import type { Session, TrainRequest } from '../../contract/model.ts';
 import { spreadAt, type LineInterval } from '../one-row.ts';
 import { checkParts, tryPart } from './parts.ts';
 
-/** From this many rows on, the errors of a fifth are enough. With fewer, models of other rows predict each row. */
+/** From this many rows on, holding out a fifth gives enough errors. Fewer rows are cross-validated. */
 const manyRows = 1000;
 
 /** The two errors between which `percent` % of the rows lie. */
@@ -17,13 +16,13 @@ function endsOf(errors: Float64Array, percent: number): LineInterval {
   errors.sort();
   const outside = (1 - percent / 100) / 2;
   const last = errors.length - 1;
-  // Another row lies below the k-th smallest error of n with a chance of k / (n + 1).
+  // A new row's error is below the k-th smallest of n errors with probability k / (n + 1).
   const below = Math.floor(outside * (errors.length + 1)) - 1;
   const low = errors[Math.max(0, below)]!;
   return { percent, low, high: errors[Math.min(last, last - below)]! };
 }
 
-/** Trains on all rows; the interval, by trainings on parts of them, is a fact of the model. */
+/** Trains on all rows, and adds to the model's facts an interval estimated from held-out rows. */
 export async function trainWithInterval<Options extends { readonly exposure?: string | undefined }>(
   session: Session,
   request: TrainRequest<Samples, Options>,

@@ -1,16 +1,16 @@
 // The values of λ that a linear model with an L1 penalty is solved for.
 import { integer, number } from '../../contract/options.ts';
 
-/** Largest λ: beyond, its products with squares leave the range of float32. */
+/** Maximum λ: with a larger one, λ times a square can overflow float32. */
 export const lambdaMax = 1e15;
-/** λ values of a path, at most: their facts are results. */
+/** Maximum number of λ values in a path: the results hold a row for each. */
 const pathMax = 1000;
 
 export type Lambdas = {
   readonly lambda: number | undefined;
   /** λ as a share of λmax, where `lambda` is not given. */
   readonly lambdaRatio: number;
-  /** Values of λ from λmax down; 0: only the one asked for. */
+  /** Number of λ values, from λmax down; 0 for a single λ. */
   readonly path: number;
   readonly pathRatio: number;
 };
@@ -29,8 +29,8 @@ export const pathBeginsAnew =
   'a λ path begins at its largest λ, where all weights are 0: those of the given model do not count';
 
 /**
- * The values, largest first. most: λmax, the least λ at which all coefficients are 0. `length`: number of values,
- * larger for a path that continues past its end.
+ * The λ values, largest first. `most` is λmax, the smallest λ at which all coefficients are 0. `length` is the number
+ * of values; it may exceed `path`, to extend the path past its end.
  */
 export function lambdasOf(asked: Lambdas, most: number, length = asked.path): Float64Array {
   const { lambda, lambdaRatio, path, pathRatio } = asked;

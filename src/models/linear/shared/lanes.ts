@@ -1,7 +1,7 @@
-// Dual ascents in lanes: partitions that ascend at once on copies of the weights, which are merged now and then
-// (CoCoA+, Ma et al. 2015), and an intercept that is a feature of value B.
+// Constants of parallel dual ascent. A lane is a partition that ascends on its own copy of the weights; the copies are
+// merged after each round (CoCoA+, Ma et al. 2015). The intercept is treated as a constant feature of value B.
 
-/** Copies that are merged often may be damped less than by their number, which is always safe. Measured. */
+/** σ′ = lanes is always safe. If the copies are merged often, this fraction of it is enough (measured). */
 const careful = 0.75;
 /** Rounds of a pass for each lane beyond the first; number of rows that make a round worth its merge. */
 const rounds = { perLane: 4, most: 32, rows: 1024 } as const;
@@ -15,5 +15,5 @@ export function meetings(rows: number, lanes: number): { rounds: number; sigma: 
   };
 }
 
-/** B² for rows whose mean ‖x‖² is this: measured: fast within a factor of a few either way. */
+/** B² for rows with mean ‖x‖² `meanNorm`. Measured: a value a few times larger or smaller is also fast. */
 export const boostFor = (meanNorm: number): number => 0.09 * meanNorm || 1;

@@ -1,4 +1,4 @@
-// The scores of a linear model, and what becomes of them in typical rows whose cells are changed.
+// For explanations: the scores of a linear model, and how they move when cells of typical rows are changed.
 import { isLogarithmic, type NumberLoss } from '../../../judging/losses.ts';
 import type { Session } from '../../contract/model.ts';
 import type { Unit } from '../../explain/explanation.ts';
@@ -7,7 +7,7 @@ import { factorsOver, oddsOf } from '../../explain/odds.ts';
 import { typicalRows } from '../../explain/typical.ts';
 import { meanScore, scoreOf, shiftBetween, type Weighted } from '../../explain/units.ts';
 
-/** Scores x·w + b: one for numbers, else one for each class. */
+/** Scores x·w + b: one for regression, else one for each class. */
 export type Lines = {
   readonly what: string;
   readonly unit: Unit;
@@ -16,7 +16,7 @@ export type Lines = {
   interceptOf(output: number): number;
 };
 
-/** The scores of classes. Of two classes, only the second may have weights. */
+/** The scores of a classifier. A two-class model may store weights for the second class only. */
 export function linesOfClasses(
   { host }: Session,
   {
@@ -27,7 +27,7 @@ export function linesOfClasses(
     readonly weights: number;
     /** 0 if the model has none. */
     readonly intercept: number;
-    /** Classes with weights. */
+    /** Number of classes that have weights. */
     readonly width: number;
   },
   words: Pick<Lines, 'what' | 'unit'>,
@@ -43,7 +43,7 @@ export function linesOfClasses(
   };
 }
 
-/** A model of numbers, whose score is the number, or its logarithm for losses that predict exponentials. */
+/** The score of a regression model: the prediction, or its logarithm for losses with a log link. */
 export const lineOfNumber = (
   { host }: Session,
   {
@@ -65,7 +65,7 @@ export const lineOfNumber = (
 
 export type Moments = { readonly mean: number; readonly deviation: number };
 
-/** Changes of a row's scores, by its cells. */
+/** A change to a row: given the row's cells, returns how much the score of `output` moves. */
 export type Change = (cells: ArrayLike<number>, output: number) => number;
 
 export type Opened = {
@@ -80,8 +80,8 @@ export type Opened = {
   /** The mean score of typical rows after a change. */
   meanAfter(change: Change): number;
   /**
-   * Growth of the explained score if rows have the second change in place of the first. With more than two classes
-   * the growth depends on the row: this one, in each row, would move the mean chance as far.
+   * Increase of the explained score when rows get the change `to` instead of `from`. With more than two classes it
+   * depends on the row. The result is then the constant shift that would move the mean probability equally far.
    */
   addsBetween(from: Change, to: Change): number;
 };
@@ -93,7 +93,7 @@ export const scoresOf = ({ outputs, weightOf, interceptOf }: Lines, cells: Array
     return score;
   });
 
-/** The score that is explained: the number's, or the odds of a class. */
+/** The score that is explained: the regression score, or the log odds of class `one`. */
 export const explained = (scores: readonly number[], one: number) =>
   scores.length === 1 ? scores[0]! : oddsOf(scores, one);
 
@@ -109,7 +109,7 @@ function meansOf(facts: ColumnFacts, seen: Seen | undefined): ArrayLike<number> 
 
 type ScoredRow = { readonly weight: number; readonly scores: readonly number[] };
 
-/** Shift of the explained scores with which the mean of typical rows is the mean of the training data. */
+/** The shift of the explained scores that makes the typical rows' mean prediction match the training data's. */
 const shiftTo = (unit: Unit, mean: number, rows: readonly ScoredRow[], one: number) =>
   shiftBetween(
     unit,
@@ -123,7 +123,7 @@ function estimateOf({ classes, estimates = [] }: ColumnFacts, one: number): Esti
   return second && one === 0 ? { ...second, mean: 1 - second.mean } : second;
 }
 
-/** `one`: number of the explained class. */
+/** `one`: index of the explained class. */
 export function openLines(
   lines: Lines,
   one: number,
@@ -131,7 +131,7 @@ export function openLines(
 ): Opened {
   const { unit, outputs, weightOf } = lines;
   const means = meansOf(facts, seen);
-  // The mean of numbers is the number of the mean row.
+  // Without a link function, the mean prediction equals the prediction for the mean row.
   const isMean = unit === 'number' || seen === undefined;
   const typical = isMean ? [{ weight: 1, cells: means }] : typicalRows(seen);
   const drawn = typical.map((row) => ({ ...row, scores: scoresOf(lines, row.cells) }));
@@ -168,7 +168,7 @@ export const momentsOf = ({ seen, means }: Opened, column: number): Moments => (
   deviation: seen?.deviations[column] ?? 0,
 });
 
-/** A change that puts a number into one column of a field, and 0 into its others. */
+/** The change that sets column `at` of a field to `x`, and the field's other columns to 0. */
 export const puts =
   ({ lines }: Opened, { columns }: Field, at: number, x = 1): Change =>
   (cells, output) =>

@@ -1,4 +1,4 @@
-// Shared by all linear models of numbers: x·w + b, its errors, and the saved model.
+// Shared by all linear regression models: x·w + b, its errors, and the saved model.
 import { together } from '../../../base/together.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import { lossNames, type NumberLoss } from '../../../judging/losses.ts';
@@ -20,7 +20,7 @@ import { explainLines } from './explain.ts';
 import { lineOfNumber } from './lines.ts';
 import { linearScore, type LinearScoreOptions } from './score.ts';
 
-/** Scores the rows that lie here. */
+/** Scores the rows on this host. */
 async function scoreHere(session: Session, options: LinearScoreOptions, data: Samples) {
   const done = await runHere(session, linearScore, { data, options });
   const [errors = 0, labels = 0, squares = 0] = totalsOf(session, done, 3);
@@ -32,14 +32,14 @@ const lineOf = ({ facts, tensors }: TrainedModel): LinearScoreOptions => ({
   intercept: facts['intercept'] as number,
 });
 
-/** Facts about the scores of a model; those of squared errors have none. */
+/** Facts that say how a score becomes a prediction. A plain least-squares model has none. */
 type Scoring = {
   readonly loss?: NumberLoss;
   readonly exposure?: number;
   readonly interval?: LineInterval;
 };
 
-/** Ends of the intervals around predicted numbers, if the model has one. */
+/** Bounds of the prediction intervals, if the model has an interval. */
 function endsOf({ interval, ...facts }: Scoring, values: Float64Array) {
   if (interval === undefined) return {};
   const ends = Array.from(values, (value) => endsAround({ ...facts, interval }, value));
@@ -47,7 +47,7 @@ function endsOf({ interval, ...facts }: Scoring, values: Float64Array) {
   return { ends: { percent: interval.percent, low: low!, high: high! } };
 }
 
-/** Predictions of the rows that lie here. */
+/** Predictions for the rows on this host. */
 export async function numbersHere(
   session: Session,
   trained: TrainedModel,
@@ -70,7 +70,7 @@ export async function numbersHere(
   };
 }
 
-/** Root mean squared error of predictions that are no scores, and the mean loss. */
+/** RMSE and mean loss of a model with its own loss, whose predictions may differ from its scores. */
 async function evaluateNumbers(
   session: Session,
   trained: TrainedModel,
@@ -104,7 +104,7 @@ async function sumsAt(session: Session, line: LinearScoreOptions, data: Samples)
   return { errors: total('errors'), labels: total('labels'), squares: total('squares') };
 }
 
-/** Root mean squared error, and the share of the labels' variance that is explained. */
+/** Root mean squared error, and R². */
 export async function evaluateLine(
   session: Session,
   line: LinearScoreOptions,
@@ -115,7 +115,7 @@ export async function evaluateLine(
   return { rmse: Math.sqrt(errors / data.rows), ...(spread > 0 && { r2: 1 - errors / spread }) };
 }
 
-/** The standard deviation of labels that are numbers; without an intercept, the root of their mean square. */
+/** The standard deviation of numeric labels; without an intercept, their root mean square. */
 export async function spreadOfLabels(
   session: Session,
   data: Samples,
@@ -129,14 +129,14 @@ export async function spreadOfLabels(
   return Math.sqrt(Math.max(0, squares / data.rows - mean ** 2));
 }
 
-/** Weights of a model to begin with, and its intercept as a number in memory. */
+/** Addresses of a warm-start model's weights and intercept. The intercept is a fact, so it is copied to memory. */
 export function firstLine({ host }: Session, from: TrainedModel): FirstWeights {
   const intercept = host.arena.allocate(4);
   host.arena.f32[intercept / 4] = from.facts['intercept'] as number;
   return { weights: tensorAt(from, 'weights'), intercept };
 }
 
-/** Wraps `train`, whose intercept is a tensor: models of numbers keep it as a fact. */
+/** Wraps a `train` that returns the intercept as a tensor. Regression models store it as a fact instead. */
 export function withNumber<Request>(
   train: (session: Session, request: Request) => Promise<Learnt>,
 ): (session: Session, request: Request) => Promise<Learnt> {
@@ -148,7 +148,7 @@ export function withNumber<Request>(
   };
 }
 
-/** `train` with the option of an interval around the numbers. */
+/** Wraps `train` to support `--interval`. */
 export function withInterval<
   Options extends { readonly interval: number | undefined; readonly exposure?: string | undefined },
 >(train: Train<Options>): Train<Options> {

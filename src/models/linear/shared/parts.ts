@@ -1,4 +1,4 @@
-// Linear models of numbers that are trained on a part of the rows, to be tried on the others: for intervals, and to
+// Trains a linear regression model on a part of the rows and predicts the held-out rest. Used for intervals and to
 // choose λ.
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../data/dataset.ts';
@@ -10,7 +10,7 @@ import type { NumberPredictions } from '../../contract/predictions.ts';
 import { takeSamples } from '../../subset.ts';
 import { numbersHere } from './numbers.ts';
 
-/** @throws ERR_CONFIG where not all rows lie in the memory of this host */
+/** @throws ERR_CONFIG unless all rows are in the memory of this host */
 export function checkParts({ world }: Session, { spill }: Samples, option: string): void {
   if (world.size === 1 && spill === undefined) return;
   const rule = `${option} tries parts of the rows, which must lie in the memory of one host`;
@@ -25,7 +25,7 @@ const quietly = (session: Session): Session => ({
   say: () => undefined,
 });
 
-/** The labels of the rows held out, and what a model of the others predicts for them. */
+/** The labels of the held-out rows, and the predictions for them. */
 export type Tried = { readonly truth: Float32Array; readonly found: NumberPredictions };
 
 /** Trains on a part of the rows; `use` gets the result before its memory is used again. */

@@ -1,5 +1,4 @@
-// Results of a run: rows of numbers by name in a buffer, which the schedule writes and the model reads when the run
-// has ended.
+// Results of a run, as rows of named numbers in a buffer. The schedule writes them; the model reads them after the run.
 import type { Arena } from '../../../memory/arena.ts';
 import type { ScheduleContext } from '../../../program/program.ts';
 

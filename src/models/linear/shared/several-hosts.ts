@@ -1,17 +1,17 @@
-// Decides whether several hosts share the vectors over the columns (spread.ts). Hosts do so for wide sparse rows. Large
-// columns, such as raw counts, or rare columns scaled to one deviation, need other solvers.
+// Decides whether the vectors over the columns are spread over the hosts (spread.ts). They are for wide sparse rows.
+// Columns with large values, such as raw counts or standardized rare columns, need other solvers.
 import { together } from '../../../base/together.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import type { Session } from '../../contract/model.ts';
 import { canSpread, fewLanes } from '../logistic/solver/layout.ts';
 import { ownPieces } from './spread.ts';
 
-/** Number of hosts that train, or that wrote the state from which the job goes on. */
+/** Number of hosts that train, or that wrote the checkpoint which the job resumes. */
 export const hostsOf = ({ world, keeping }: Session): number => keeping?.hosts ?? world.size;
 
 /**
- * True if the next run goes on from a state with spread vectors, false if its state has whole ones, and undefined if
- * it begins anew. A run keeps the form of its state on any number of hosts.
+ * True if the next run resumes a checkpoint with spread vectors, false if it has whole vectors, undefined without a
+ * checkpoint. A resumed run keeps that layout on any number of hosts.
  */
 export const wasSpread = ({ keeping }: Session): boolean | undefined =>
   keeping?.next?.parts.some((name) => name.split(' ')[0] === ownPieces);
@@ -21,25 +21,25 @@ const entriesMax = 12;
 /** Number of columns whose whole vectors take more than 100 MB on each host. */
 export const columnsMin = 1 << 20;
 /**
- * Number of rows whose solution fits into a block (../logistic/solver/block.ts): L1 uses no more columns than there
- * are rows.
+ * Up to this many rows, the solution fits into a block (../logistic/solver/block.ts): L1 selects no more columns than
+ * there are rows.
  */
 const rowsMax = 3072;
 
 /**
- * True if hosts share the vectors even with L1: if the vectors take more memory than the rows, and are large or the
- * solution is small. Otherwise each host has whole vectors, as solvers with whole vectors take fewer passes when
- * thousands of correlated columns are in use.
+ * True if the vectors are spread even with L1. They must take more memory than the rows, and either they are large or
+ * the solution is small. Otherwise each host keeps whole vectors: those solvers take fewer passes when thousands of
+ * correlated columns have nonzero weights.
  */
 export const areShared = (hosts: number, { rows, columns, nonzeros }: Samples): boolean =>
   hosts > 1 && nonzeros < entriesMax * columns && (columns >= columnsMin || rows <= rowsMax);
 
-/** Weights that two hosts hold with ease. */
+/** Number of weights that easily fit on two hosts. */
 const weightsMax = 1 << 23;
 
 /**
- * Two partitions where several hosts would share the vectors of a small model with little data. Each further partition
- * has most of the columns once more, and 16 take two to four times as long.
+ * Returns 2 partitions if a small model with little data would be spread over several hosts. Each further partition
+ * duplicates most of the columns, and 16 partitions take two to four times as long.
  */
 export function pairFor(data: Samples, hosts: number): number | undefined {
   const weights = Math.min(data.columns, data.nonzeros) * Math.max(1, data.classes.length);
@@ -48,7 +48,7 @@ export function pairFor(data: Samples, hosts: number): number | undefined {
     : undefined;
 }
 
-/** Largest mean of ‖x‖²/nλ. */
+/** Rows count as short if their mean ‖x‖²/nλ is at most this. */
 const longestMean = 100;
 
 /** `data`: sparse rows in memory. */
@@ -67,7 +67,7 @@ async function hasShortRows(
   return sumOf(all) <= longestMean * data.rows ** 2 * lambda;
 }
 
-/** True if the hosts share the vectors, or did so in the state that the run goes on from. */
+/** True if the vectors are spread over the hosts. A resumed run follows its checkpoint. */
 export async function haveSharedVectors(
   session: Session,
   data: Samples,

@@ -1,7 +1,7 @@
-// Shares out the columns of wide sparse rows among the partitions (spread.ts), and renumbers the rows' entries:
+// Assigns each column of wide sparse rows to one partition, its owner (spread.ts), and renumbers the rows' entries:
 //
-//   mark    bits of the columns that a partition's rows have ──▶ all hosts
-//   share   each column gets an owner among the partitions with its bit; numbers of columns by owner ──▶ all hosts
+//   mark    a bitmap of the columns that a partition's rows use ──▶ all hosts
+//   share   each column gets an owner among the partitions that use it; column counts by owner ──▶ all hosts
 import type { Samples } from '../../../data/dataset.ts';
 import type { PushContext, Setup } from '../../../program/program.ts';
 
@@ -23,15 +23,15 @@ export type Push = Pick<
   | 'workers'
 >;
 
-/** Rows of a partition: their directory (assembly/data.ts). */
+/** A partition's rows: the address of their directory (assembly/data.ts), and their count. */
 type Rows = { readonly directory: number; readonly count: number };
 
 const marksBuffer = 'out';
 const wordsOf = (data: unknown): number => Math.ceil((data as Samples).columns / 32);
 
 /**
- * Bits of the columns that each partition's rows have, and numbers of these columns by owner. Every host has all marks,
- * 2 bytes a column, so they lie in the buffer that later has the result.
+ * `marks`: each partition's bitmap of the columns that it uses. `counts`: how many of these each owner has. Every host
+ * holds all marks, 2 bytes per column, so they borrow the buffer that later holds the result.
  */
 export function spreadBuffers({ data, partitions }: Pick<Setup<unknown>, 'data' | 'partitions'>) {
   return {
@@ -43,7 +43,7 @@ export function spreadBuffers({ data, partitions }: Pick<Setup<unknown>, 'data' 
 /** Entries of one kernel call: about a millisecond. */
 const chunkEntries = 1 << 19;
 
-/** Calls `use` with entries that lie one behind the other. */
+/** Calls `use` for each run of entries that are contiguous in memory. */
 function eachRun(ctx: Push, { directory, count }: Rows, use: (at: number, count: number) => void) {
   const { u32 } = ctx.arena;
   let [at, size] = [0, 0];
@@ -75,7 +75,7 @@ export function markColumns(ctx: Push, partition: number, rows: Rows): void {
   ctx.share(marksBuffer, partition * bytes, bytes);
 }
 
-/** Owner of a column: a partition with the column's bit in its word of marks. Common columns get different owners. */
+/** Picks a column's owner among the partitions that use it. A hash of the column spreads the ownership evenly. */
 function ownerOf(words: Uint32Array, bit: number, column: number): number {
   let users = 0;
   for (let p = 0; p < words.length; p++) if ((words[p]! & bit) !== 0) users += 1;
@@ -85,19 +85,19 @@ function ownerOf(words: Uint32Array, bit: number, column: number): number {
   return owner;
 }
 
-/** The lowest column of a word of marks. */
+/** The column of the lowest set bit in a word of marks. */
 const lowest = (word: number, bits: number): number => word * 32 + 31 - Math.clz32(bits & -bits);
 
 export type Counting = Pick<Push, 'arena' | 'buffer' | 'partitions'>;
 
-/** Columns of the rows of `of` that belong to `owner`. */
+/** Number of columns that partition `of` uses and `owner` owns. */
 export const countOf = (
   { arena, buffer, partitions }: Counting,
   of: number,
   owner: number,
 ): number => arena.i32[buffer('counts') / 4 + of * partitions + owner]!;
 
-/** Place of the owner's columns in `seen` and `summed` of partition `of`, which begin with its own columns. */
+/** Index at which `owner`'s columns start in `seen` and `summed` of partition `of`. Its own columns come first. */
 export function startOf(ctx: Counting, of: number, owner: number): number {
   if (of === owner) return 0;
   let start = countOf(ctx, of, of);
@@ -105,14 +105,14 @@ export function startOf(ctx: Counting, of: number, owner: number): number {
   return start;
 }
 
-/** Place of partition `of` among the values that other partitions send to `owner`. */
+/** Index at which the values from partition `of` start, among all that are sent to `owner`. */
 export function givenFrom(ctx: Counting, owner: number, of: number): number {
   let start = 0;
   for (let p = 0; p < of; p++) if (p !== owner) start += countOf(ctx, p, owner);
   return start;
 }
 
-/** Copies the entries' columns, numbered by their places in `seen`. The data stays as it is. */
+/** Points the directory at a copy of the column indices, mapped to positions in `seen`. The data is not modified. */
 function renumber(
   ctx: Push,
   rows: Rows,
@@ -134,8 +134,9 @@ function renumber(
 }
 
 /**
- * Finds the owners of common columns, which rows of other partitions have, too: `both` ← bits of common columns,
- * `owners` ← their owners in order. `taken`: number of columns by owner; `common`: number of own columns by user.
+ * Finds the owners of the columns that other partitions use too: `both` ← their bitmap, `owners` ← their owners in
+ * order. Returns two counts per other partition p: `taken`, the columns that p owns, and `common`, the columns that
+ * this partition owns and p uses.
  */
 function shareOut(ctx: Push, partition: number, both: Int32Array, owners: Int32Array) {
   const { arena, partitions } = ctx;
@@ -167,7 +168,7 @@ function shareOut(ctx: Push, partition: number, both: Int32Array, owners: Int32A
 
 const total = (counts: Int32Array): number => counts.reduce((sum, count) => sum + count, 0);
 
-/** Scratch of `shareOne`: numbers of marked columns before each word of marks, and the new places of these columns. */
+/** Scratch of `shareOne`: the count of marked columns before each word of marks, and each marked column's new index. */
 type Scratch = { readonly before: number; readonly places: Int32Array };
 
 function shareOne(ctx: Push, partition: number, rows: Rows, { before, places }: Scratch): void {
@@ -210,7 +211,7 @@ function shareOne(ctx: Push, partition: number, rows: Rows, { before, places }: 
   renumber(ctx, rows, { marks, before, places: places.byteOffset, to });
 }
 
-/** Shares out the columns of the rows of some partitions, and renumbers the entries. All hosts must have the marks. */
+/** Assigns owners to the columns of the partitions `own`, and renumbers the entries. All hosts must have the marks. */
 export function shareColumns(
   ctx: Push,
   own: readonly number[],

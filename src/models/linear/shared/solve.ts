@@ -1,5 +1,5 @@
-// A small symmetric positive definite system, K up to a few hundred: Cholesky in f64. Solved once a
-// certificate on the scheduler, so it is plain TypeScript and not a kernel.
+// A small symmetric positive definite system, K up to a few hundred: Cholesky in f64. The scheduler solves only one
+// per certificate, so this is plain TypeScript and not a kernel.
 
 /**
  * x with A x = b. A: n × n row-major, symmetric; pivots that vanish are treated as free (x = 0).
@@ -34,8 +34,8 @@ function solveSymmetric(a: Float64Array, b: Float64Array): Float64Array {
 }
 
 /**
- * x with A x = b and the mean 0, for a curvature of scores by class: A and b are sums over `parts`, each b and then
- * A. Such an A has the constant vector as its kernel, and b has the mean 0 but for rounding.
+ * Solves A x = b for the x with mean 0, where A is a softmax Hessian over the classes. A and b are summed over `parts`;
+ * each part holds b, then A. The constant vector is A's null space, and b has mean 0 up to rounding.
  */
 export function solveClasses(classes: number, parts: readonly Float64Array[]): Float64Array {
   const b = new Float64Array(classes);
@@ -46,7 +46,7 @@ export function solveClasses(classes: number, parts: readonly Float64Array[]): F
   }
   const meanOf = (values: Float64Array) => values.reduce((sum, v) => sum + v, 0) / classes;
   const level = meanOf(b);
-  // The kernel's direction is fixed at the others' scale.
+  // Makes A invertible: the null direction gets an eigenvalue of the same scale as the others.
   let trace = 0;
   for (let k = 0; k < classes; k++) trace += matrix[k * classes + k]!;
   const shift = Math.max(trace, 1e-300) / (classes * classes);

@@ -9,33 +9,33 @@
 //
 //   show   own ─▶ seen of every partition            sum   summed of every partition, in their order ─▶ own
 //
-// With several outputs these are many numbers. In turns, whose arithmetic is in f32, hosts send them so: to the
-// second half of their place, where they are widened before use.
+// Several outputs mean a lot of traffic. So during the turns of a dual ascent, which computes in f32, hosts send f32.
+// The values arrive in the second half of their f64 buffer, and are widened in place before use.
 //
-// Hosts send each other columns that rows of both have. Sums have the same bits on any number of hosts and threads.
+// Two hosts exchange only the columns that both use. Sums have the same bits on any number of hosts and threads.
 import { partOf } from '../../../base/ranges.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import { countOf, givenFrom, startOf, type Push } from './share-columns.ts';
 import { isInTurn, type Place, type Turn } from './steps.ts';
 
-/** Own columns that the rows of partition `of` have. The partition is linked to itself, too. */
+/** The columns that this partition owns and partition `of` uses. A partition also has a link to itself. */
 type Link = {
   readonly of: number;
   readonly count: number;
-  /** Places of the columns in own vectors, i32. Unused in the link to itself, which has all own columns. */
+  /** Address of the columns' indices in the own vectors, i32. Unused in the self-link, which has all own columns. */
   readonly list: number;
   /**
-   * Place of the columns in `seen` of partition `of`; on another host, bytes from its beginning, and `out` is what is
-   * sent.
+   * Address of the columns in `seen` of partition `of`. If `of` is on another host, this is a byte offset into that
+   * piece, and `out` is the send buffer.
    */
   readonly seen: number;
   readonly out: number | undefined;
-  /** Place of the sums over the rows of `of`, and bytes from one vector of sums to the next. */
+  /** Address of the sums over the rows of `of`, and bytes from one vector of sums to the next. */
   readonly sums: number;
   readonly every: number;
 };
 
-/** Sums for the columns of partition `to` on another host: place here, and place in its piece `given`. */
+/** Sums to send to partition `to` on another host: from the address `from` to the offset `first` of its `given`. */
 type Gift = {
   readonly to: number;
   readonly from: number;
@@ -48,19 +48,19 @@ type Gift = {
 export type Columns = {
   readonly partition: number;
   readonly width: number;
-  /** Number of columns that belong to the partition, and of all that its rows have. */
+  /** Number of columns that the partition owns, and number that its rows use. */
   readonly own: number;
   readonly all: number;
-  /** Places of its pieces, and of the numbers of its own columns in the data, i32. */
+  /** Addresses of its pieces. `ids` holds the data's column index of each own column, i32. */
   readonly vectors: number;
   readonly seen: number;
   readonly summed: number;
-  /** Room for values to send. */
+  /** Send buffer. */
   readonly sent: number;
   readonly ids: number;
   readonly links: readonly Link[];
   readonly gifts: readonly Gift[];
-  /** True while `seen` has f32 of other hosts. */
+  /** True while `seen` holds f32 values from other hosts that are not widened yet. */
   readonly arrival: { isNarrow: boolean };
 };
 
@@ -86,7 +86,7 @@ export function spreadBytes(
   );
 }
 
-/** Copies listed columns of x to `out`, one behind the other. */
+/** Gathers the listed columns of x into `out`. */
 function gather(
   { kernels }: Pick<Push, 'kernels'>,
   width: number,
@@ -101,8 +101,8 @@ function gather(
 type Sizes = { readonly vectors: number; readonly sums: number; readonly width: number };
 
 /**
- * Makes the pieces of a partition, when all hosts have the counts. `vectors`: number of own vectors; `sums`: vectors
- * of sums.
+ * Allocates a partition's pieces. All hosts must have the counts. `vectors` is the number of own vectors, `sums` the
+ * number of vectors of sums.
  */
 export function openColumns(
   ctx: Push,
@@ -134,7 +134,7 @@ export function openColumns(
   };
 }
 
-/** Finds the other partitions' pieces, when all are made. */
+/** Links a partition to the other partitions' pieces. All pieces must be allocated. */
 export function linkColumns(ctx: Push, columns: Columns): Columns {
   const { partition, width, own, all, ids, seen, summed, sent } = columns;
   const { partitions } = ctx;
@@ -207,7 +207,7 @@ export function giveSums(
 
 type Cells = { readonly at: number; readonly cells: number; readonly isNarrow: boolean };
 
-/** Sends f64, or as f32 to the second half of their place. */
+/** Sends f64 values. With `isNarrow`, sends them as f32, to the second half of the destination. */
 function sendColumns(
   ctx: Push,
   worker: number,
@@ -219,7 +219,7 @@ function sendColumns(
   ctx.send(worker, { at, bytes: cells * 4 }, { ...into, first: into.first + cells * 4 });
 }
 
-/** Widens what other hosts have shown to the rows, before they look at it. */
+/** Widens the f32 values that other hosts sent to `seen`. Call it before the rows read `seen`. */
 export function openSeen(ctx: Push, { width, seen, summed, gifts, arrival }: Columns): void {
   if (!arrival.isNarrow) return;
   arrival.isNarrow = false;
@@ -230,8 +230,8 @@ export function openSeen(ctx: Push, { width, seen, summed, gifts, arrival }: Col
 }
 
 /**
- * Adds a multiple of the sums with number `part` to x, first those over own rows, then partition by partition.
- * Without a turn, own sums overwrite x.
+ * Adds `factor` × the sums with index `part` to x: first this partition's sums, then the others' in order. Without a
+ * turn, this partition's sums overwrite x.
  */
 function addSums(
   ctx: Push,
@@ -252,7 +252,7 @@ function addSums(
   }
 }
 
-/** Shows a vector to the rows that have its columns. */
+/** Copies the own columns of x to `seen` of every partition that uses them. */
 function showOwn(ctx: Push, columns: Columns, x: number, turn?: Turn): void {
   const { partition, width, links, arrival } = columns;
   const isNarrow = width > 1 && turn !== undefined;

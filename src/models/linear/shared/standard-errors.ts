@@ -1,11 +1,11 @@
-// Standard errors of the weights of a linear model: how far they would differ if the same training had other rows of
-// the same kind. They hold whatever the spread of the rows is (Huber 1967, White 1980):
+// Standard errors of the weights of a linear model: how much they would vary on another sample of rows. This is the
+// sandwich estimator, which stays valid if the rows have unequal variances (Huber 1967, White 1980):
 //
 //   V = H⁻¹ (Σ g_i² x_i x_iᵀ) H⁻¹      H = Σ h_i x_i x_iᵀ
 //
 // g_i and h_i are the first and the second derivative of a row's loss by its score, both times its weight. With
-// several classes, each class is compared with all others. A penalty makes weights smaller; the errors do not include
-// this difference.
+// several classes, each class is compared with all others. A penalty shrinks the weights; the errors do not include
+// this bias.
 import { isLogarithmic, lossOfNumber, type NumberLoss } from '../../../judging/losses.ts';
 import { shownAs } from '../../explain/units.ts';
 
@@ -72,7 +72,7 @@ function product(one: Matrix, other: Matrix): Matrix {
   });
 }
 
-/** The inverse of a positive definite matrix, by Gauss and Jordan. */
+/** The inverse of a positive definite matrix, by Gauss–Jordan elimination. */
 function inverseOf(matrix: Matrix): Matrix {
   const rows = matrix.map((row) => row.slice());
   for (const [k, own] of rows.entries()) {
@@ -89,7 +89,7 @@ function inverseOf(matrix: Matrix): Matrix {
   return rows;
 }
 
-/** Added to all columns, scaled to 1: columns that add up to a constant, such as categories, have no inverse. */
+/** Added to the unit diagonal: columns that sum to a constant, such as one-hot categories, make H singular. */
 const ridge = 1e-6;
 
 /** Covariances of the weights, without the intercept; 0 for columns that do not vary. */
@@ -119,8 +119,8 @@ export function covariancesOf({ size, bends, slopes }: Moments): Matrix {
 }
 
 /**
- * Errors of the categories of a column, with error(a − b)² ≈ error(a)² + error(b)² for any two (quasi-variances,
- * Firth and de Menezes 2004): alone, each depends on what the others are.
+ * Errors of a column's categories, such that error(a − b)² ≈ error(a)² + error(b)² for any two (quasi-variances, Firth
+ * and de Menezes 2004). The plain error of one category's weight would depend on the other categories.
  */
 export function errorsAmong(covariances: Matrix, own: readonly number[]): readonly number[] {
   const apart = (a: number, b: number) =>

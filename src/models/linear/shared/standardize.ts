@@ -1,7 +1,7 @@
-// --standardize of models of classes: they are trained on columns divided by their standard deviation, so the
-// penalty is the same for columns of any scale; the final weights fit the original data, and later data
-// needs no scaling. Columns that do not vary get 0. Categories and words have no scale: the penalty would hardly hold
-// back the weights of rare ones.
+// --standardize for classifiers and svr. Training sees each column divided by its standard deviation, so the penalty
+// treats columns of any scale alike. The final weights are converted back, so later data needs no scaling. Constant
+// columns get the weight 0. Categories and words are not scaled: the penalty would then hardly restrain the weights of
+// rare ones.
 import type { SampleBlock, Samples } from '../../../data/dataset.ts';
 import { defineProgram, type PartitionWork } from '../../../program/program.ts';
 import type { Session, TrainedModel } from '../../contract/model.ts';
@@ -23,7 +23,7 @@ const partitions = 16;
 type ScaleOptions = {
   /** 1/deviation of every column, f64; 0 for columns without a scale. */
   readonly factors: number;
-  /** For dense data: places of the scaled blocks, f32 rows of `stride` values. */
+  /** For dense data: addresses of the scaled blocks, f32 rows of `stride` values. */
   readonly scaled: readonly number[];
   readonly stride: number;
 };
@@ -40,7 +40,7 @@ export const standardizeColumns = defineProgram<ScaleOptions, PartitionWork, nul
     for (let b = partition; b < blocks.length; b += ctx.partitions) {
       const { rows, nonzeros, rowStart, index, value, x } = blocks[b] as SampleBlock;
       if (storage === 'csr') {
-        // Of a block that several hosts share, the entries of others stand before its own.
+        // If a block is split between hosts, this host's entries start after the other hosts' entries.
         const before = ctx.arena.i32[rowStart / 4]! * 4;
         const [columnsAt, valuesAt] = [index + before, value + before];
         for (let done = 0; done < nonzeros; done += chunkEntries) {
@@ -85,7 +85,7 @@ async function placeColumns(session: Session, data: Samples) {
   return { factors: place(factors), means: place(means) };
 }
 
-/** The data with columns scaled in place; pixels become numbers, and rows of a file are scaled whenever they are read. */
+/** Scales the columns in place. u8 pixels are copied to f32; rows on disk are scaled each time they are read. */
 async function scaleColumns(session: Session, data: Samples, factors: number): Promise<Samples> {
   const { host } = session;
   const { storage, columns, blocks } = data;
@@ -107,7 +107,7 @@ async function scaleColumns(session: Session, data: Samples, factors: number): P
   return { ...data, storage: 'f32', stride, scale: 1, blocks: moved };
 }
 
-/** The model with weights for the original columns instead of scaled ones. */
+/** Converts a warm-start model's weights from the original columns to the scaled ones. */
 function scaledModel(
   { host }: Session,
   from: TrainedModel,
@@ -130,7 +130,7 @@ function scaledModel(
   return { ...from, tensors };
 }
 
-/** `train` with the option. `width`: weights that a column has, one behind the other. */
+/** Wraps `train` to support `--standardize`. `width` returns the number of weights per column. */
 export function standardizing<Values extends { readonly standardize: boolean }>(
   train: Train<Values>,
   width: (data: Samples, options: Values) => number,

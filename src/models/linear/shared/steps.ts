@@ -1,4 +1,4 @@
-// Arithmetic on vectors over columns, as data. The owner of the columns carries the steps out: the scheduler, or the
+// Operations on vectors over the columns, encoded as data. Whoever holds the columns runs them: the scheduler, or the
 // workers of all hosts (spread.ts). Sums go back to the scheduler.
 //
 //   ['f64_axpy', 'columns', l2, 'search', 'curved'], ['f64_dot', 'all', 'search', 'curved']
@@ -25,18 +25,18 @@ export type Step =
   /** Sets the cells of the intercepts, or returns them. */
   | readonly ['put', vector: string, value: number | readonly number[]]
   | readonly ['get', vector: string]
-  /** `count` vectors from this one on ← sums over the rows of all partitions. */
+  /** Sets `count` consecutive vectors, starting with `vector`, to the totals of all partitions' partial sums. */
   | readonly ['sum', count: number, vector: string]
   /** Adds a multiple of the sums over the rows of some partitions. */
   | readonly ['add', factor: number, vector: string, turn: Turn]
-  /** Shows the vector to the rows of all partitions, or of some. */
+  /** Sends the vector to all partitions, or only to those in `turn`. */
   | readonly ['show', vector: string, turn?: Turn];
 
-/** Vectors over some of the columns, each with cells for the intercepts behind it. */
+/** Vectors over some of the columns, each followed by cells for the intercepts. */
 export type Place = {
-  /** Number of cells of the columns, `width` each. */
+  /** Number of cells for the columns: `width` per column. */
   readonly columns: number;
-  /** The columns, and the intercepts if these are here. */
+  /** Number of cells including the intercepts, if this place holds them. */
   readonly all: number;
   readonly width: number;
   at(vector: string): number;
@@ -47,7 +47,7 @@ export type Place = {
 
 type Tools = { readonly arena: Arena; readonly kernels: Kernels };
 
-/** Carries out steps at one place; returns the values of cells and kernels, in order. */
+/** Carries out steps at one place; returns the results of `get` steps and of kernels, in order. */
 export function doSteps({ arena, kernels }: Tools, place: Place, steps: readonly Step[]): number[] {
   const { columns, all, width, at } = place;
   const endOf = (vector: string) => at(vector) / 8 + columns;

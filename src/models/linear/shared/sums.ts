@@ -5,7 +5,7 @@ import type { Context } from '../../../program/program.ts';
 /** Bytes of a partition's line. */
 export const sumsLine = 128;
 
-/** Clears a partition's part of a buffer, `bytes` long; returns its place. */
+/** Clears a partition's part of a buffer, `bytes` long; returns its address. */
 export function clearPart(
   { arena, buffer }: Pick<Context<unknown>, 'arena' | 'buffer'>,
   name: string,

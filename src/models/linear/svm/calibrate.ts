@@ -1,6 +1,6 @@
-// Platt's scaling: turns the scores of a support vector machine into probabilities. Each part of the rows is scored
-// by a machine of the others; logistic regression on these scores is the map from scores to probabilities: p = σ(a
-// z + b) of two classes (Platt 1999), softmax(Mᵀz + m) of more.
+// Platt scaling: turns the scores of a support vector machine into probabilities. Each fold is scored by a machine
+// trained on the other folds. Logistic regression on these scores gives the map to probabilities: p = σ(a z + b) for
+// two classes (Platt 1999), softmax(Mᵀz + m) for more.
 import type { Samples } from '../../../data/dataset.ts';
 import { tensorAt } from '../../contract/begin.ts';
 import type { Session, TrainRequest } from '../../contract/model.ts';
@@ -11,15 +11,15 @@ import { heldStride, type MarginOptions } from './solver/layout.ts';
 type Request = Omit<TrainRequest<Samples>, 'options'> & {
   readonly options: { readonly calibrationFolds: number };
 };
-/** Scores of this host's rows, `width` f32 each. `at`: the place that row 0 of the data set has, or would have. */
+/** Scores of this host's rows, `width` f32 each. `at`: the address of the data set's row 0, even if it is not here. */
 type Scores = { readonly at: number; readonly width: number };
 type Machine = {
   readonly own: Omit<MarginOptions, 'tolerance' | 'passes' | 'fold'>;
-  /** Scores of a row. */
+  /** Number of scores per row. */
   readonly width: number;
 };
 
-/** Rows whose values are the scores at `at`, one for each row of the data set. */
+/** A data set with the same rows and labels, whose features are the scores at `at`. */
 function scoresAsSamples(
   data: Samples,
   { at, width }: Scores,
@@ -55,7 +55,7 @@ const loadMap = async (width: number) =>
     ? (await import('../logistic/model.ts')).logistic
     : (await import('../mlr/model.ts')).mlr;
 
-/** Learns the classes of rows by their scores. Place of the map: M, and m behind it, (width + 1) × width f32. */
+/** Fits the map from scores to classes. Returns its address: M, then m, (width + 1) × width f32 in all. */
 export async function learnMap(
   session: Session,
   request: Omit<TrainRequest<Samples>, 'options'>,
@@ -92,7 +92,7 @@ export async function learnMap(
   return map;
 }
 
-/** Place of the map from scores to probabilities. */
+/** Fits the map from scores to probabilities by cross-validation; returns its address. */
 export async function calibrate(
   session: Session,
   request: Request,

@@ -1,7 +1,6 @@
-// Makes the scores of machines comparable. Each has learnt one class against the rest, and has a scale of its own:
-// the largest score need not be that of the likeliest class. Softmax regression on the scores of the training rows
-// finds the map z ↦ zᵀM + m under which it is, and the weights W become WM, so that a model is one of weights as
-// before.
+// Makes the scores of one-vs-rest machines comparable. Each machine has its own scale, so the likeliest class need not
+// have the largest score. Softmax regression on the training rows' scores finds a map z ↦ zᵀM + m that corrects this.
+// The map is folded into the weights, W ← WM, so the model stays a plain linear one.
 import type { Samples } from '../../../data/dataset.ts';
 import type { Session, TrainRequest } from '../../contract/model.ts';
 import { weightOf } from '../../contract/weighing.ts';
@@ -14,23 +13,23 @@ import { heldStride } from './solver/layout.ts';
 type Calibrated = Omit<Places, 'width'> & { readonly calibration: number };
 type Request = Omit<TrainRequest<Samples>, 'options'>;
 
-/** Share of the training rows that machines must get wrong: below it a map changes next to nothing. */
+/** Minimum training error rate for fitting a map: below it, a map changes almost nothing. */
 const wrongLeast = 0.01;
-/** A map of more classes would take longer than the machines. */
+/** With more classes, fitting the map would take longer than training the machines. */
 const classesMax = 32;
 
 const canHaveMap = ({ classes }: Pick<Samples, 'classes'>) =>
   classes.length > 2 && classes.length <= classesMax;
 
-/** True if machines of these rows are worth a map. `wrong`: the share that they get wrong. */
+/** True if a map is worth fitting. `wrong`: the machines' training error rate. */
 export const isWorthMap = (data: Samples, wrong: number): boolean =>
   canHaveMap(data) && wrong > wrongLeast;
 
-/** Bytes that finding the map takes beside the machines: scores, and what softmax regression keeps of each. */
+/** Extra memory for fitting the map: the scores, and the per-row state of softmax regression. */
 export const coupleBytes = (data: Pick<Samples, 'rows' | 'classes'>): number =>
   canHaveMap(data) ? data.rows * (heldStride(data.classes.length) * 12 + 40) : 0;
 
-/** The map under which scores stay as they are. */
+/** The identity map. */
 function sameMap({ host: { arena } }: Session, K: number): number {
   const map = arena.allocate((K + 1) * K * 4);
   const cells = arena.f32.subarray(map / 4, map / 4 + (K + 1) * K).fill(0);
@@ -39,8 +38,8 @@ function sameMap({ host: { arena } }: Session, K: number): number {
 }
 
 /**
- * Weights whose scores are comparable. If the machines were calibrated, they are the logarithms of probabilities.
- * `costs`: f64 for each row of the data set if they count differently, else 0.
+ * Returns weights whose scores are comparable. If the machines were calibrated, the scores are log probabilities.
+ * `costs`: address of the row weights, one f64 per row of the data set; 0 if the rows are unweighted.
  */
 export async function couple(
   session: Session,

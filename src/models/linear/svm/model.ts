@@ -1,12 +1,12 @@
-// svm: support vector machines, any number of classes, dense and sparse. Those with a kernel: kernel/machine.ts
+// svm: support vector machines, any number of classes, dense and sparse. For --kernel rbf see kernel/machine.ts.
 //
 //   objective   `formula` below; with --loss hinge max(…) itself, not its square
-//   classes     each against the rest: the sum of that over the classes, y = +1 for rows of the class, −1 for others; couple.ts
-//               makes their scores comparable
+//   classes     one-vs-rest: that objective summed over the classes, y = +1 for rows of the class, −1 for others;
+//               couple.ts makes their scores comparable
 //               crammer-singer: (1/n) Σ_i c_i max_k (z_ik + [k ≠ y_i] − z_iy) + λ/2 ‖W‖²
-//   gap         (objective − dual) / objective: its distance from the optimum is at most this share
-//   solver      solver/program.ts; several hosts learn squares from wide sparse rows by squares.ts
-//   warm start  weights and intercepts: they stay until better ones are found; squares.ts begins there
+//   gap         (objective − dual) / objective: an upper bound on the relative distance from the optimum
+//   solver      solver/program.ts; squares.ts for the squared loss on wide sparse rows on several hosts
+//   warm start  weights and intercepts: kept until better ones are found; squares.ts starts from them
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import { tensorAt } from '../../contract/begin.ts';
@@ -46,7 +46,7 @@ async function checkData(session: Session, { data, options }: Request): Promise<
 const widthOf = ({ classes }: Samples, { multiClass }: Request['options']): number =>
   classes.length === 2 && multiClass !== 'crammer-singer' ? 1 : classes.length;
 
-/** The loss by default: squares need a fraction of the time, and are right more often. */
+/** The default is the squared hinge where possible: it trains in a fraction of the time, and is more accurate. */
 const lossOf = ({
   loss,
   kernel,
@@ -82,7 +82,7 @@ async function train(session: Session, request: Request): Promise<Learnt> {
   const places = { weights: out, intercept: out + data.columns * width * 4 };
   const accuracyOf = (own: typeof places) =>
     accuracyAt(session, data, { ...own, width, hasIntercept: intercept });
-  // Problems of one class against the rest do not show which class a row gets, nor what it weighs.
+  // The solver's error count gives the accuracy only for a single problem on unweighted rows.
   const isKnown = (width === 1 || together) && data.weights === undefined;
   const right = isKnown ? 1 - wrong / data.rows : await accuracyOf(places);
   const tensors = { ...places, calibration };
@@ -98,7 +98,7 @@ async function train(session: Session, request: Request): Promise<Learnt> {
 
 const trainLinear = standardizing(train, widthOf);
 
-/** Trains by the kernel of the options. */
+/** Trains a linear or an RBF machine, as `--kernel` says. */
 function trainAny(session: Session, request: Request): Promise<Learnt> {
   const { data, options } = request;
   if (options.kernel === 'linear') return trainLinear(session, request);

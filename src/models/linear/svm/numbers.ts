@@ -1,9 +1,9 @@
 // svr: linear regression that ignores small errors, dense and sparse.
 //
 //   objective   `formula` below; with --loss hinge max(…) itself, not its square
-//   gap         (objective − dual) / objective: its distance from the optimum is at most this share
-//   solver      solver/program.ts; several hosts learn squares from wide sparse rows by squares.ts
-//   warm start  weights and intercept: they stay until better ones are found
+//   gap         (objective − dual) / objective: an upper bound on the relative distance from the optimum
+//   solver      solver/program.ts; squares.ts for the squared loss on wide sparse rows on several hosts
+//   warm start  weights and intercept: kept as the best so far until better ones are found
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import { defineModel, type Learnt } from '../../contract/define.ts';
@@ -32,7 +32,7 @@ const epsilonShare = 0.1;
 const isSquared = ({ loss, epsilon }: Pick<Request['options'], 'loss' | 'epsilon'>): boolean =>
   (loss ?? (epsilon === undefined ? 'squared' : 'hinge')) === 'squared';
 
-/** λ and ε for labels in any unit: the model is the same, in the unit of the labels. */
+/** λ and ε. Their defaults follow the labels' scale, so that the model does not depend on the labels' unit. */
 async function scaleOf(session: Session, { data, options }: Request) {
   const { lambda, epsilon } = options;
   if (isSquared(options)) {
@@ -59,7 +59,7 @@ async function solve(session: Session, request: Request): Promise<Learnt> {
   });
   const tensors = { weights: out, intercept: out + data.columns * 4 };
   const intercept = session.host.arena.f32[tensors.intercept / 4]!;
-  // Computed before --standardize changes the weights back: the data was scaled with them.
+  // Computed before --standardize converts the weights back, because `data` is scaled too.
   const { rmse = 0 } = await evaluateLine(session, { weights: out, intercept }, data);
   const metrics = { trainRmse: rmse };
   const facts = { intercept: options.intercept, lambda, epsilon, path: [] };

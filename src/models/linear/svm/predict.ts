@@ -1,5 +1,5 @@
-// Predicts and evaluates samples with a support vector machine: the class of the largest score, and where it was
-// calibrated the probabilities that scores stand for (calibrate.ts).
+// Predicts and evaluates samples with a support vector machine: the class with the largest score wins. A calibrated
+// machine also gives probabilities (calibrate.ts).
 import type { Samples } from '../../../data/dataset.ts';
 import { tensorAt } from '../../contract/begin.ts';
 import type { Session, TrainedModel } from '../../contract/model.ts';
@@ -29,7 +29,7 @@ type SvmFacts = ClassFacts & { readonly calibrated: boolean };
 
 const factsOf = ({ facts }: TrainedModel) => facts as SvmFacts;
 
-/** Places of the weights whose scores give the probabilities. */
+/** Folds the calibration map into a copy of the weights; returns its addresses. */
 function calibratedPlaces(session: Session, trained: TrainedModel): Places {
   const { arena, kernels } = session.host;
   const { features } = factsOf(trained);
@@ -73,7 +73,7 @@ export async function accuracyAt(
   return 1 - wrong / data.rows;
 }
 
-/** Predictions of a machine with a kernel, some rows at a time. */
+/** Predicts with an RBF machine, in batches of rows. */
 async function predictKernel(
   session: Session,
   trained: TrainedModel,
@@ -81,7 +81,7 @@ async function predictKernel(
   asked: { readonly probabilities: boolean },
 ): Promise<ClassPredictions> {
   const parts = await onLikeness(session, trained, data, async (linear, near) =>
-    // A copy: the next rows take the memory of these.
+    // Copy the predictions: the next batch reuses their memory.
     joinPredictions([await predictSvm(session, linear, near, asked)]),
   );
   const all = joinPredictions(parts.flatMap((part) => part ?? []));
@@ -107,7 +107,7 @@ export async function predictSvm(
   return { ...labels, ...(shares && { probabilities: shares }) };
 }
 
-/** Accuracy; of two classes the area under the curve; where it was calibrated the log-loss. */
+/** Returns the accuracy, the AUC if there are two classes, and the log loss if the machine is calibrated. */
 export async function evaluateSvm(
   session: Session,
   trained: TrainedModel,

@@ -1,4 +1,4 @@
-// Scores of rows by machines, as samples whose values they are: calibrate.ts and couple.ts learn maps from them.
+// Computes the machines' scores for each row. calibrate.ts and couple.ts use them as the features for fitting a map.
 import type { Samples } from '../../../data/dataset.ts';
 import type { Session } from '../../contract/model.ts';
 import { bufferOf, runHere } from '../../contract/run.ts';
@@ -7,7 +7,7 @@ import type { Places } from '../mlr/predict.ts';
 import { linearScore } from '../shared/score.ts';
 import { heldStride } from './solver/layout.ts';
 
-/** Scores (f32) of this host's rows by `width` machines. Returns the place of the scores of row 0 of the data set. */
+/** Scores (f32) of this host's rows by `width` machines. Returns the address of the scores of the data set's row 0. */
 export async function scoresOf(
   session: Session,
   data: Samples,

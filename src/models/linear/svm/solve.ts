@@ -24,8 +24,8 @@ export type Asked = Pick<TrainRequest<Samples>, 'data' | 'seed' | 'audit'> & {
 export type Own = Omit<MarginOptions, 'tolerance' | 'passes'>;
 
 /**
- * One lane needs the fewest passes by far, and threads divide the classes. On several hosts partitions are those by
- * which rows were shared out.
+ * One lane needs the fewest passes by far, and threads divide the classes. On several hosts, the partitions must
+ * match how the rows were distributed.
  */
 const cutOf = (world: World, { partitions }: Asked): number =>
   partitions ?? (world.size > 1 ? partitionsFor(world) : 1);
@@ -46,7 +46,7 @@ export function marginNeeds(
 
 export async function solveMargin(session: Session, asked: Asked, own: Own) {
   const { data, seed, audit, tolerance = defaultTolerance, passes = defaultPasses } = asked;
-  // One host ascends the dual, which takes it half of the time and of the memory.
+  // Only several hosts take this path. A single host uses dual ascent, which needs half the time and half the memory.
   if (own.squared && (await haveSharedVectors(session, data, own.lambda))) {
     const { solveSquares } = await import('./squares.ts');
     return solveSquares(session, { ...asked, tolerance, passes }, own);

@@ -1,5 +1,5 @@
 // Minimizes squared losses by the solver of smooth losses (../logistic/solver/program.ts), one class after the other:
-// for wide sparse rows, whose vectors several hosts share.
+// for wide sparse rows, whose vectors are spread over several hosts.
 //
 // The cost of a row is its weight times the weight of its class, and 0 where a fold holds the row out.
 import type { Samples } from '../../../data/dataset.ts';
@@ -43,7 +43,7 @@ async function costsOf(session: Session, { data, seed = 1 }: Asked, own: Own) {
   return { costs, mask };
 }
 
-/** Scores of the rows that a fold holds out; 0 of all others. */
+/** Scores of the rows that the fold holds out; all other rows get 0. */
 async function heldScores(
   session: Session,
   data: Samples,
@@ -60,7 +60,7 @@ async function heldScores(
   return held;
 }
 
-/** Solves the problem by shared vectors; the result has the same form as that of solveMargin. */
+/** Solves the problem with spread vectors. The result has the same shape as `solveMargin` returns. */
 export async function solveSquares(
   session: Session,
   asked: Asked & { readonly tolerance: number; readonly passes: number },

@@ -1,4 +1,4 @@
-// Operators for the cells of a table: missing ones, and categories.
+// Reads the ONNX operators that impute missing values and encode categories.
 import { columnOf, zero, soleSource, type Column } from './columns.ts';
 import type { Operation } from './file.ts';
 import { cell, columns, columnsOf, isNumbers, refuseOperator, type Read } from './values.ts';
@@ -92,7 +92,7 @@ export const isMissing: Read = ([value], operation) =>
     }),
   );
 
-/** The categories in the order of their numbers, which count from 0. */
+/** The categories, indexed by their codes, which start at 0. */
 function categoriesOf(codes: ReadonlyMap<string, number>): readonly string[] {
   const texts: string[] = [];
   for (const [text, code] of codes) texts[code] = text;

@@ -1,4 +1,4 @@
-// Columns of numbers inside a graph, as weighted sums of their sources:
+// Represents each numeric column inside a graph symbolically, as a weighted sum of sources:
 //
 //   column = start + Σ weight · source
 //
@@ -11,16 +11,16 @@ export type Source =
   | {
       readonly kind: 'number';
       readonly input: number;
-      /** True if the input takes whole numbers. */
+      /** True if the input has an integer type. */
       readonly isWhole: boolean;
       readonly fill?: number;
       readonly codes?: readonly number[];
     }
   /** 1 if a cell is missing; with `code`, if a number equals the code. */
   | { readonly kind: 'gap'; readonly input: number; readonly code?: number }
-  /** 1 if the input equals this text; without a text, if it is none of the categories. */
+  /** 1 if the input equals this text; without a text, if it matches no category. */
   | { readonly kind: 'category'; readonly input: number; readonly text?: string }
-  /** The number of a category; NaN for unknown texts. */
+  /** The index of a category; NaN for unknown texts. */
   | { readonly kind: 'code'; readonly input: number; readonly categories: readonly string[] }
   /** One score of trees: the sum of their leaves. */
   | { readonly kind: 'trees'; readonly ensemble: Ensemble; readonly score: number }
@@ -57,7 +57,7 @@ export function soleSource({ terms }: Column): readonly [Source, number] | undef
   return terms.size === 1 ? [...terms][0] : undefined;
 }
 
-/** True if the two columns are opposite numbers, up to rounding. */
+/** True if one column is the negative of the other, up to rounding. */
 export function areOpposite([a, b]: readonly Column[]): boolean {
   if (a === undefined || b === undefined) return false;
   const sum = weighted([a, b], [1, 1]);

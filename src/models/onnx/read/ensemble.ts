@@ -1,10 +1,10 @@
-// Trees of ONNX's operators TreeEnsembleClassifier and TreeEnsembleRegressor. They have lists with an element for
-// each node, and lists with an element for each number that a leaf adds to a score.
+// Reads the trees of ONNX's TreeEnsembleClassifier and TreeEnsembleRegressor. Their attributes are parallel lists: one
+// set with an element per node, and one with an element per contribution of a leaf to a score.
 import { neighbour } from '../../trees/foreign.ts';
 import type { Column } from './columns.ts';
 import type { Settings } from './file.ts';
 
-/** Contributions of a leaf to the scores, by the number of the score. */
+/** Contributions of a leaf to the scores, keyed by score index. */
 export type Leaf = ReadonlyMap<number, number>;
 
 export type Branch = {
@@ -40,13 +40,13 @@ const comparisons: Readonly<Record<string, Comparison>> = {
   BRANCH_NEQ: (value) => ({ only: value, swapped: true }),
 };
 
-/** Reads a list of numbers, which may be stored as a tensor with more digits. */
+/** Reads a list of numbers, which may instead be stored as a double-precision tensor. */
 export const precise = (how: Settings, name: string) => {
   const plain = how.numbers(name);
   return plain.length > 0 ? plain : how.numbers(`${name}_as_tensor`);
 };
 
-/** `kind`: how the operator names its scores. @throws RangeError if the nodes do not form trees */
+/** `kind`: the prefix of the operator's leaf attributes. @throws RangeError if the nodes do not form trees */
 export function treesIn(how: Settings, kind: 'class' | 'target'): readonly Tree[] {
   const [treeOf, idOf] = [how.numbers('nodes_treeids'), how.numbers('nodes_nodeids')];
   const list = (name: string) => how.numbers(`nodes_${name}`);

@@ -1,4 +1,4 @@
-// Reads an ONNX file: its inputs, constants and operators. Fields have the numbers of onnx.proto.
+// Reads an ONNX file: its inputs, constants and operators. Field numbers follow onnx.proto.
 import { floatsIn, readMessage, type Message } from '../protobuf.ts';
 
 export type Constant = {
@@ -100,7 +100,7 @@ function inputOf(input: Message): Input {
   };
 }
 
-/** @throws RangeError for bytes that are no ONNX file */
+/** @throws RangeError if the bytes are not an ONNX file */
 export function readFile(bytes: Uint8Array): OnnxFile {
   const [graph] = readMessage(bytes).messages(7);
   if (graph === undefined) throw new RangeError('it has no graph');

@@ -122,7 +122,7 @@ function meaningOf(values: readonly Value[]): Meaning {
   return { classes, scores, how: shares?.how ?? 'plain' };
 }
 
-/** Linear models cannot predict rows with a missing number, unless a value replaces it. */
+/** Warns if a numeric column has no imputed value: a linear model cannot predict rows where it is missing. */
 function notesOn({ features }: Schema): Pick<ReadModel, 'notes'> {
   const open = features.some((feature) => feature.kind === 'number' && feature.mean === undefined);
   const note =
@@ -175,13 +175,13 @@ function readLines(table: readonly TableColumn[], meaning: Meaning): ReadModel {
   };
 }
 
-/** Conversions of the trees' sums, by their names in both formats. */
+/** Maps this reader's output transforms to the `link` names of tree models. */
 const links = {
   ...({ softmax: 'softmax', chance: 'logistic', apart: 'apart' } as const),
   ...({ exp: 'exp', softplus: 'softplus', square: 'square', plain: 'sum' } as const),
 };
 
-/** Shares of the classes in a leaf, whose mean over all trees is the prediction. @throws ERR_CONFIG for other numbers */
+/** A leaf's class probabilities, which a forest averages. @throws ERR_CONFIG if the values are not probabilities */
 function sharesOf(adds: readonly number[], scores: readonly Column[], trees: number) {
   const shares = adds.map((add, k) => trees * add + scores[k]!.start);
   const sum = shares.reduce((all, share) => all + share, 0);
@@ -203,7 +203,7 @@ function readTrees(table: readonly TableColumn[], meaning: Meaning): ReadModel {
   const columns = planColumns(table, comparedSources(ensemble), true);
   const trees = ensemble.trees.length;
   const outputs = scores.length;
-  // For numbers, a fact stores the start of the sum; for classes it is added to the first tree.
+  // The base value goes into the fact `offset` for regression, and into the first tree for classification.
   const start = (k: number) => (classes.length === 0 ? 0 : scores[k]!.start);
   const values = convertTrees(ensemble, {
     scores,
@@ -279,7 +279,7 @@ function readOutputs(table: readonly TableColumn[], outputs: readonly Value[]): 
 const unknown =
   'categories that the encoder does not know count as none of them, where scikit-learn ends with an error';
 
-/** @throws ERR_DATA for bytes that are no ONNX file, ERR_CONFIG for a model without an equivalent in this library */
+/** @throws ERR_DATA if the bytes are not an ONNX file, ERR_CONFIG if the model has no equivalent in this library */
 export function readOnnx(path: string, bytes: Uint8Array): ReadModel {
   try {
     const file = readFile(bytes);

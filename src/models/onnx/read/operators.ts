@@ -1,4 +1,4 @@
-// The supported operators, each as a function from the meaning of its inputs to the meaning of its outputs.
+// The supported operators. Each is evaluated symbolically: it maps the `Value`s of its inputs to its outputs'.
 import {
   areOpposite,
   columnOf,
@@ -27,7 +27,7 @@ const same: Read = ([value], operation) => [value ?? refuseOperator(operation)];
 /** Codes of the floating-point types. */
 const fractional = [1, 10, 11];
 
-/** A conversion to whole numbers would cut fractions off, so it is only allowed for whole numbers. */
+/** A cast to an integer type would truncate, so it is only allowed for integer inputs. */
 const cast: Read = ([value], operation) => {
   const isCut = !fractional.includes(operation.how.number('to') ?? 1);
   const isWhole = (column: Column) => {
@@ -64,7 +64,7 @@ const scaled = (
   start: (i: number) => number = () => 0,
 ) => columns(all.map((column, i) => weighted([column], [scale(i)], start(i))));
 
-/** a + by · b, column by column; if one has a single column, it is used for all. */
+/** a + by · b, column by column; a single column is broadcast. */
 function added(by: 1 | -1): Read {
   return ([a, b], operation) => {
     if (by === -1 && isNumbers(a) && b?.kind === 'shares') return [without(a, b, operation)];
@@ -114,7 +114,7 @@ const divided: Read = ([value, by], operation) => {
   return refuseOperator(operation, 'divides columns');
 };
 
-/** A product with a matrix, plus a start. */
+/** MatMul and Gemm: a product with a constant matrix, plus an optional bias. */
 const product: Read = ([rows, matrix, start], operation) => {
   const { how } = operation;
   if (!isNumbers(matrix) || (how.number('transA') ?? 0) !== 0) return refuseOperator(operation);
@@ -189,7 +189,7 @@ const squares: Read = ([value], operation) => {
   );
 };
 
-/** The scores that decide about a class. Probabilities have the same order as their scores. */
+/** The scores that decide the class. Probabilities have the same order as their scores. */
 function scoresIn(value: Value | undefined, operation: Operation): readonly Column[] {
   return value?.kind === 'shares' ? value.scores : columnsOf(value, operation);
 }
@@ -248,7 +248,7 @@ export const operators: Readonly<Record<string, Read>> = {
   Gather: toldColumns(extract),
   // ZipMap converts probabilities to a map with names, which changes no number.
   ZipMap: same,
-  // The nearest centre is the same by distances and by their squares.
+  // Sqrt is ignored on distances: it does not change which centre is nearest.
   Sqrt: ([value], operation) => {
     const isDistance = ({ terms }: Column) =>
       [...terms.keys()].some(({ kind }) => kind === 'squares');

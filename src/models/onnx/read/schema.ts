@@ -11,7 +11,7 @@ export type TableColumn = {
 };
 
 type Used = {
-  /** The number that replaces missing ones. */
+  /** The value that replaces missing cells. */
   fill?: number | undefined;
   hasGaps: boolean;
   codes: ReadonlySet<number>;
@@ -22,9 +22,9 @@ type Used = {
 
 export type Columns = {
   readonly schema: Schema;
-  /** Column of the data for a source; for a category coded as a number, the column with the code. */
+  /** The feature index of a source. With coded categories, all of an input's categories share one feature. */
   readonly placeOf: (source: Source) => number;
-  /** The number of a category in its column. */
+  /** The index of a category in its column. */
   readonly codeOf: (input: number, text: string) => number;
 };
 
@@ -72,7 +72,7 @@ function codesOf(uses: readonly (Used | undefined)[]): readonly string[] {
   throw new SystemError('ERR_CONFIG', 'its columns have different numbers for missing cells');
 }
 
-/** `coded`: true if categories become numbers, which trees need, instead of a column for each. */
+/** `coded`: true to encode categories as indices, which trees need, instead of one-hot. */
 export function planColumns(
   table: readonly TableColumn[],
   sources: Iterable<Source>,

@@ -1,5 +1,5 @@
-// Converts the trees from which scores are computed to nodes of this library. Operations on the sums of trees are
-// applied to the leaves, and operations on columns to the comparisons.
+// Converts an ONNX tree ensemble to this library's nodes. Operations after the trees are folded into the leaves, and
+// operations before them into the thresholds.
 import { refuse } from '../../../base/errors.ts';
 import { collectTrees, floatBelow, neighbour, type ForeignTree } from '../../trees/foreign.ts';
 import { soleSource, type Column, type Source } from './columns.ts';
@@ -32,8 +32,8 @@ type Split = {
 };
 
 /**
- * Joins a chain of nodes to a split by a set of categories: each node asks for one category, and all nodes lead to the
- * same node.
+ * Merges a chain of nodes into one split by a set of categories. Each node of the chain tests for one category, and
+ * all have the same "yes" child.
  */
 function chainFrom(branch: Branch & { readonly only: number }, { open }: Tree) {
   const codes = [branch.only];
@@ -48,7 +48,7 @@ function chainFrom(branch: Branch & { readonly only: number }, { open }: Tree) {
   return { codes, no };
 }
 
-/** Converts a comparison to a split by a column of the table; returns a node if all rows go there. */
+/** Converts a comparison to a split by a column of the table; returns a node id if all rows go to that child. */
 function splitOf(
   branch: Branch,
   {
@@ -94,7 +94,7 @@ function splitOf(
   return { column: at, left, missingLeft: !missingLeft, children: [no, yes] };
 }
 
-/** Number of leaves below each node, in place of the number of training rows, which the file lacks. */
+/** Counts the leaves below a node. This stands in for the number of training rows, which the file lacks. */
 function leafCounts({ open }: Tree): (node: number) => number {
   const counts = new Map<number, number>();
   const count = (id: number): number => {

@@ -1,4 +1,4 @@
-// Kinds of values in a graph, as far as they occur in supported models.
+// The symbolic values that flow through the graph of a supported model.
 import { SystemError } from '../../../base/errors.ts';
 import type { Column } from './columns.ts';
 import type { Constant, Operation } from './file.ts';
@@ -19,7 +19,7 @@ export type Value =
   | { readonly kind: 'texts'; readonly inputs: readonly number[] }
   /** Texts converted to numbers; 0 for all other texts. */
   | { readonly kind: 'codes'; readonly input: number; readonly codes: ReadonlyMap<string, number> }
-  /** Differences between columns and centres, each of which has a number for every column. */
+  /** The differences x − c between the columns and each centre c. */
   | {
       readonly kind: 'apart';
       readonly columns: readonly Column[];
@@ -83,6 +83,6 @@ export const columns = (all: readonly Column[]): readonly Value[] => [
 export const isNumbers = (value: Value | undefined): value is Constant =>
   value?.kind === 'constant' && value.texts.length === 0;
 
-/** Element i of a list, which may have a single element for all; `other` if there is none. */
+/** Element i of a list. A list of one element is broadcast; `other` is the fallback. */
 export const cell = (list: readonly number[], i: number, other: number) =>
   list.length === 1 ? list[0]! : (list[i] ?? other);

@@ -8,14 +8,14 @@
 //
 // A part is sampled in windows of its documents: windows.ts.
 //
-//   buffer `lines`     G × 32 bytes, of this host's parts: places of { tokens' documents (or of
-//                      their cells there), tokens' topics (exact sampling), starts by word,
-//                      documents }, then { documents, tokens } and the bytes of { topics and
-//                      documents, all four } of the current window
+//   buffer `lines`     G × 32 bytes: a line for the current window of each part on this host. It has the addresses
+//                      of four arrays: each token's document (or its cell there), each token's topic (exact
+//                      sampling), the starts by word, and the documents. Then come the document count, the token
+//                      count, the bytes of topics and documents, and the bytes of all four arrays
 //   buffer `windows`   G × W × 32 bytes: the lines of all windows
-//   buffer `blocks`    the cut of the words: assembly/lda/build.ts
+//   buffer `blocks`    the boundaries of the word blocks: assembly/lda/build.ts
 //   the word-topic table is spread over the hosts: words.ts
-//   buffers `lentRows`, `lentLengths`, `lentEntries`    the table with a given model's counts: sampler.ts
+//   buffers `lentRows`, `lentLengths`, `lentEntries`    the table plus a warm-start model's counts: sampler.ts
 //   buffer `totals`    n_k, as of the end of the last stratum; `copies`: G copies of it, one for each part
 import type { FirstTopics } from '../shared/first-topics.ts';
 import type { Corpus } from '../../../data/dataset.ts';
@@ -37,7 +37,7 @@ export type LdaOptions = {
   /** W: a pass samples the windows one after the other. */
   readonly windows: number;
   readonly sampler: SamplerName;
-  /** Counts of a trained model, by which the first pass draws topics. */
+  /** Counts of a warm-start model, which guide the topics that the first pass draws. */
   readonly from?: FirstTopics;
 };
 
@@ -50,13 +50,13 @@ export type LdaShape = {
   readonly padded: number;
   /** V, the number of words in the vocabulary. */
   readonly words: number;
-  /** Bits of an entry of a document that hold the topic's number; the other bits hold its count. */
+  /** A document's entry packs a topic index into this many bits, and the topic's count into the others. */
   readonly bits: number;
   /** Upper bound of the tokens of a document. */
   readonly tokensMax: number;
 };
 
-/** Least number of parts and of blocks: parts should fit into a core's cache. */
+/** Minimum number of parts and of blocks: parts should fit into a core's cache. */
 export const gridMin = 8;
 
 /** The data as a corpus: programs of lda get no other data. */
@@ -109,11 +109,11 @@ export type LdaState = {
   readonly shape: LdaShape;
   /** The sampler's plan in this thread's scratch: see assembly/lda/sample.ts. */
   readonly plan: number;
-  /** V × i32 of this worker: word frequencies, and places while it builds a part. */
+  /** This worker's V × i32 buffer: word frequencies, later reused as write cursors while it builds a part. */
   readonly perWord: number;
   /** Memory for a block of documents that is read from a file. */
   readonly staging: number;
-  /** Places of the windows' images in the file; empty until the first image is moved. */
+  /** File offsets of the windows' images; empty until the first image is moved. */
   readonly images: number[];
 };
 export type LdaContext = PushContext<LdaOptions, LdaState>;

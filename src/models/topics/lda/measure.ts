@@ -21,7 +21,7 @@ import {
 import { documentsOf } from './windows.ts';
 import { openBlock } from './words.ts';
 
-/** Least α of a topic, so that a topic without tokens can return. */
+/** Minimum α of a topic, so that a topic without tokens can gain some again. */
 const alphaMin = 1e-6;
 
 type Measuring = Pick<
@@ -31,7 +31,7 @@ type Measuring = Pick<
 
 type Totals = 'documentTotals' | 'wordTotals';
 
-/** Place of a part's counts by topic: of its documents, or of its words. */
+/** Address of a part's per-topic totals, over its documents or over its words. */
 function ownTotals(ctx: LdaContext, name: Totals, part: number): number {
   const { topics } = ctx.state.shape;
   const skip = part * topics * 4;
@@ -109,7 +109,7 @@ export function likelihood(ctx: Measuring): number {
 
 const slopeCells = (ctx: LdaContext) => ctx.state.shape.topics + 2;
 
-/** Place of a part's slopes: K for α, one for Σα, one for β. */
+/** Address of a part's gradient sums: K for α, one for Σα, one for β. */
 function slopesAt(ctx: LdaContext, part: number): number {
   const bytes = slopeCells(ctx) * 8;
   ctx.share('slopes', part * bytes, bytes);
@@ -161,7 +161,7 @@ export function stepPriors(ctx: Measuring): void {
 }
 
 /**
- * Writes the topics of a part's documents, in all windows, in the form of a saved model, after those of this host's
+ * Writes the topics of a part's documents, in all windows, in the format of a saved model. They follow this host's
  * earlier parts. All parts must have been measured.
  */
 export function exportDocuments(ctx: LdaContext, part: number): void {

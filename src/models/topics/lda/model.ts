@@ -4,7 +4,7 @@
 //
 //   objective   log p(w, z) / M, the joint log-likelihood per token: `formula` below
 //   trained     φ_kw = (n_kw + β) / (n_k + Vβ)      θ_dk = (n_dk + α_k) / (N_d + Σα)
-//   warm start  the first topics of tokens are drawn by the model's counts of words; α and β are new
+//   warm start  the tokens' initial topics are drawn from the model's word counts; α and β are not taken over
 //
 // The program is in program.ts, its two samplers in sampler.ts.
 import { SystemError } from '../../../base/errors.ts';
@@ -53,10 +53,10 @@ import {
 import { countTensors } from './trained.ts';
 
 const numbers = [5, 10, 15, 20, 30, 40, 60, 80, 120, 200];
-/** Fewest documents for each topic. */
+/** Minimum number of documents per topic. */
 const documentsMin = 5;
 const fewest = 2;
-/** Smaller differences of coherence are chance: of the numbers this close to the best, the smallest number wins. */
+/** Smaller differences in coherence are noise. The smallest topic count within this distance of the best wins. */
 const chance = 0.01;
 
 /**
@@ -93,7 +93,7 @@ function check({ data }: Pick<LdaRequest, 'data'>): void {
   throw new SystemError('ERR_DATA', 'the documents have no words: topics need some');
 }
 
-/** Share of the passes with which each number of topics is tried. */
+/** Each trial of --topics auto runs this fraction of the passes. */
 const triedShare = 0.5;
 
 /** Trains a model; with --topics auto it first finds the number of topics. */
@@ -168,7 +168,7 @@ async function trainTopics(session: Session, request: LdaRequest): Promise<Topic
   };
 }
 
-/** The complete model on every host, if it is distributed over the hosts. `isRead`: names of the needed tensors. */
+/** Copies a model that is spread over the hosts to every host. `isRead` selects the tensors to copy. */
 async function wholeOf(
   session: Session,
   trained: TrainedModel,
@@ -199,7 +199,7 @@ const isOfWords = (name: string) => name.startsWith('word_');
 
 type Shown = { readonly data: Corpus; readonly page: PageRequest | undefined };
 
-/** The model for the report: topics over time and the page need all counts, the table only the counts of each host. */
+/** The model for the report. Topics over time and the page need all counts on each host; the table does not. */
 async function shownBy(
   session: Session,
   trained: TrainedModel,
@@ -219,7 +219,7 @@ async function shownBy(
   return { shown: trained, data: undated, page: undefined };
 }
 
-/** For reading documents, each host needs the counts of all words. */
+/** To infer the topics of documents, each host needs the counts of all words. */
 const readingBy = async (session: Session, trained: TrainedModel, data: Corpus) =>
   readingOf(session, await wholeOf(session, trained, isOfWords), data);
 

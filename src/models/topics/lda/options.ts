@@ -9,16 +9,16 @@ export const defaultPasses = 100;
 /** Σ α without --alpha. */
 const defaultAlphaSum = 10;
 const topicsMax = 1_000_000;
-/** Approximate bytes of a window for each token: its place, its topic, and its share of a document. */
+/** Approximate bytes per token in a window: its position, its topic, and its share of a document. */
 const windowTokenBytes = 16;
 const usualWindow = 64;
 /**
- * Least tokens of a window for each word, unless --window is below the usual. Each window goes over the counts of all
- * words, and several hosts send them round, which for fewer tokens takes longer than sampling.
+ * Minimum tokens per vocabulary word in a window, unless --window is below its default. Each window visits the counts
+ * of all words, and several hosts pass them around. With fewer tokens, that takes longer than the sampling.
  */
 const wordTokens = 64;
 const windowsMax = 65_536;
-/** From this number of topics in a document on, sampling by proposals takes half the time of exact draws. */
+/** From this many topics per document on, Metropolis–Hastings takes half the time of exact sampling. */
 const proposedTopicsMin = 800;
 
 /** Options for α and β. `alphaSum`: Σ α without --alpha. */
@@ -76,7 +76,7 @@ function topicsExpected(topics: number, alpha: number, n: number): number {
   return topics * (1 - (1 + n / (topics * alpha)) ** -alpha);
 }
 
-/** Resolves `auto`: proposals if documents are expected to have many topics. */
+/** Resolves `auto`: Metropolis–Hastings if documents are expected to have many topics. */
 function samplerFor(
   name: SamplerName | 'auto',
   { topics, alpha }: { readonly topics: number; readonly alpha: number },
@@ -88,7 +88,7 @@ function samplerFor(
 
 /**
  * The number of windows. It affects the result, so it must not depend on the number or the memory of the hosts. Each
- * window of a part also has a place for each word: windows smaller than twice these places would save nothing.
+ * window of a part also has an index entry per word, so windows smaller than twice these indexes would save nothing.
  */
 function windowsOf({ data, options: given }: LdaRequest, partitions: number): number {
   const least = 2 * partitions * (data.words + 1) * 4;

@@ -13,9 +13,9 @@
 // changes of other parts, and copies are added in the order of parts. So the result is the same for any number of
 // workers and hosts; it depends on G, the run's partitions.
 //
-// A run can resume after any pass, except with --spill, whose files change during a pass. Its state has the topics of
-// tokens, and the lists of topics of documents and words, unchanged, since draws depend on their order. Documents of
-// part p are piece p of `documents`, window after window, and the topics of their tokens piece p of `docTopics`.
+// A run can resume after any pass, except with --spill, whose files change during a pass. A checkpoint has the tokens'
+// topics and the topic lists of documents and words, in their exact order, since draws depend on it. Piece p of
+// `documents` has part p's documents, window after window; piece p of `docTopics` has the topics of their tokens.
 import { assert } from '../../../base/assert.ts';
 import { createPrng } from '../../../base/prng.ts';
 import { walkPasses, type Parts, type Spread } from '../../../program/passes.ts';
@@ -135,7 +135,7 @@ function sampleBlock(ctx: LdaContext, block: number, { round }: { readonly round
 /** True if the topics of documents are in memory, and not in files. */
 const isKept = ({ data }: Pick<Context<unknown>, 'data'>) => corpusOf(data).spill === undefined;
 
-/** Phases for a part of the documents, and for the block of words of the same number. */
+/** Phases that run on one part of the documents, or on the block of words with the same index. */
 const partPhases = {
   /** Computes the sizes of the windows, and adds to this worker's word counts. */
   count(ctx: LdaContext, part: number) {
@@ -179,7 +179,7 @@ function* forParts(ctx: Scheduler, phase: PartPhase, window = 0): Walk<void> {
 /** True if each pass must enter the windows again. A single window in memory stays current. */
 const takesTurns = (ctx: Scheduler) => ctx.options.windows > 1 || !isKept(ctx);
 
-/** Sets the totals for counts without topics, and the initial α and β. */
+/** Clears the topic totals, and sets the initial α and β. */
 function openPriors(ctx: Scheduler): void {
   const { arena, options } = ctx;
   const { topics, padded } = ldaShape(ctx);

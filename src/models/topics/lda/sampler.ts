@@ -1,8 +1,8 @@
 // The two samplers of a token's topic, and their data in scratch. Both draw from the same posterior, and use the same
 // parts, blocks, rows and totals.
 //
-//   exact   assembly/lda/sample.ts      draws from the conditional distribution; the time grows with the document's topics
-//   mh      assembly/lda/proposals.ts   Metropolis-Hastings: proposals, accepted or rejected; the time is the same for all documents
+//   exact   assembly/lda/sample.ts      draws from the exact conditional; the time grows with the document's topics
+//   mh      assembly/lda/proposals.ts   Metropolis-Hastings; the time is the same for all documents
 import { assert } from '../../../base/assert.ts';
 import { align, readAddress, writeAddress } from '../../../memory/address.ts';
 import type { Kernels } from '../../../memory/signatures.ts';
@@ -96,7 +96,7 @@ export function samplerBytes({ padded }: Pick<LdaShape, 'padded'>): number {
   return 4096 + 64 * padded + 8 * visitTokens;
 }
 
-/** Writes the sampler's plan to this thread's scratch. Kernels leave arrays at zero that they expect to be zero. */
+/** Writes the sampler's plan to this thread's scratch. Kernels re-zero the arrays that they need zeroed. */
 export function openPlan(ctx: Scope, shape: LdaShape): number {
   const { arena, scratch } = ctx;
   let top = scratch.at + planBytes;
@@ -115,8 +115,8 @@ export function openPlan(ctx: Scope, shape: LdaShape): number {
 }
 
 /**
- * Least β of the first pass. It visits tokens word by word, and draws their topics by the counts of earlier tokens:
- * with a small β all tokens of a word would get the topic of its first token, and keep it for many passes.
+ * Minimum β in the first pass. That pass visits tokens word by word, and draws topics from the earlier tokens' counts.
+ * With a small β, all tokens of a word would get the topic of its first token, and keep it for many passes.
  */
 const openingBeta = 1;
 
@@ -128,7 +128,7 @@ type Aim = {
   readonly opens: boolean;
 };
 
-/** Sets the sampler's plan to a part's tokens and a block of words. */
+/** Points the sampler's plan at a part's tokens and a block of words. */
 export function aimPlan(ctx: LdaContext, part: number, { totals, table, opens }: Aim): number {
   const { state, arena } = ctx;
   const { plan, shape } = state;
@@ -143,12 +143,12 @@ export function aimPlan(ctx: LdaContext, part: number, { totals, table, opens }:
   return plan;
 }
 
-/** Fields of a sampler's plan (assembly/lda/sample.ts), as i32: rows, lengths and entries; marks. */
+/** i32 indices of fields in a sampler's plan (assembly/lda/sample.ts). `lengths` and `entries` follow `rows`. */
 const planned = { rows: 5, marks: 11 } as const;
 
 /**
- * Runs `sample` on ranges of a block's words, while the model's counts are added to the counts of these words: for the
- * first pass when lda continues from a model (assembly/lda/begin.ts).
+ * Runs `sample` on a range of a block's words, with the warm-start model's counts temporarily added to their counts.
+ * Used in the first pass of a warm start (assembly/lda/begin.ts).
  */
 export function withCounts(
   ctx: LdaContext,

@@ -20,12 +20,12 @@ export type TopicFacts = Pick<
   'words' | 'documents' | 'tokens' | 'base' | 'classes' | 'vocabulary'
 > & {
   readonly topics: number;
-  /** K numbers. */
+  /** α of each topic. */
   readonly alpha: readonly number[];
   readonly beta: number;
 };
 
-/** α of each topic. */
+/** The facts that a topic model takes from its corpus. */
 export const dataFacts = (data: Corpus) => ({
   words: data.words,
   documents: data.documents,
@@ -69,12 +69,12 @@ function countsHere({ host }: Session, trained: TrainedModel, name: 'word' | 'do
   };
 }
 
-/** Most words whose counts are read in one step. */
+/** Maximum number of words whose counts are read in one step. */
 const wordsAtOnce = 4096;
 
 /**
- * The model with only those topic counts in memory that the words of the documents need. For large models, whose
- * tensors stay in their files.
+ * For large models, whose tensors stay in their files: loads the topic counts of only the words that occur in the
+ * documents.
  */
 function* withWordsOf(
   arena: Arena,
@@ -165,7 +165,7 @@ export async function savedTopics(
   return isAsked ? withCoherence(listing, { session, placed, data: request.data }) : listing;
 }
 
-/** A model and documents to read. For a large model, only the counts of the documents' words are in memory. */
+/** Prepares a model for inference on documents. A large model loads only the counts of their words. */
 export async function readingOf(
   session: Session,
   trained: TrainedModel,

@@ -27,7 +27,7 @@ function memoryOf({ host: { arena, kernels }, world }: Session, run: RunResult) 
 
 type Memory = ReturnType<typeof memoryOf>;
 
-/** Places of the three arrays that src/models/topics/shared/trained-topics.ts describes. */
+/** Addresses of the three arrays that src/models/topics/shared/trained-topics.ts describes. */
 type Places = { readonly starts: number; readonly topics: number; readonly counts: number };
 
 /** Range of this host's entries among the entries of all words or documents. */
@@ -70,7 +70,7 @@ type Lists = {
   /** Number of words or documents on all hosts, and the range on this host. */
   readonly count: number;
   readonly here: Range;
-  /** Cell in the sums of a part with the number of their entries. */
+  /** Index of the cell, in a part's sums, that counts these lists' entries. */
   readonly cell: number;
 };
 

@@ -1,12 +1,12 @@
-// Windows of a part's documents: each is sampled in all strata before the next one. A small corpus has one window, a
-// larger one so many that each fits into a core's cache, or into memory. A window is stored as an image, and training
-// changes only its first half:
+// Windows of a part's documents: each is sampled in all strata before the next one. A small corpus has one window. A
+// larger one has enough windows that each fits into a core's cache, or into memory. A window is stored as one memory
+// image, and training changes only its first half:
 //
 //   region   [ topics of tokens │ documents │ starts by word │ places of tokens ]
 //              └──── changing ────┘          └──── stays ────┘
 //
-//   in memory    the buffers for saving hold topics and places during training: topics lie where the documents' topics
-//                are saved in the end, places where their counts are saved, and both buffers are large enough
+//   in memory    during training, the tokens' topics and places borrow the output buffers `docTopics` and
+//                `docCounts`, which are large enough
 //   in a file    the windows of a part share a region: `enterWindow` reads the image, `leaveWindow` writes what has
 //                changed. Workers do both themselves: with the system's cache it takes 1 % of the
 //                time of sampling
@@ -46,7 +46,7 @@ export function stagingBytes({ spill, blocks }: Corpus): number {
 type Source = { readonly arena: Arena; readonly data: Corpus; readonly staging: number };
 type Segment = (block: CorpusBlock, first: number, last: number) => void;
 
-/** The block with its words and counts in memory, until the next one is brought. */
+/** Loads a block's words and counts into memory if they are in a file. They stay valid until the next call. */
 function bring({ arena, data: { spill }, staging }: Source, block: CorpusBlock): CorpusBlock {
   if (spill === undefined) return block;
   const bytes = block.nonzeros * 4;
@@ -58,7 +58,7 @@ function bring({ arena, data: { spill }, staging }: Source, block: CorpusBlock):
   return { ...block, index: staging, count };
 }
 
-/** Calls `each` for every block with documents of a range, with its rows [first, last). */
+/** Calls `each` for every block that overlaps a range of documents, with the overlapping rows [first, last). */
 function segments(source: Source, range: Range, each: Segment): void {
   let before = source.data.first;
   for (const block of source.data.blocks) {
@@ -85,7 +85,7 @@ const sourceOf = (ctx: LdaContext): Source => {
 /** Bytes of a window's starts by word: the number of words in 8 bytes, then the list of assembly/lda/sample.ts. */
 const listBytes = (words: number) => padded(8 * (words + 2));
 
-/** Range of words [first, last) in the list of a part's current window. */
+/** Maps the words [first, last) to their positions in the word list of a part's current window. */
 export function listedOf(ctx: LdaContext, part: number, { first, last }: Range): Range {
   const { i32 } = ctx.arena;
   const list = lineOf(ctx, part)[line.starts]! / 4;
@@ -151,7 +151,7 @@ export function sizePart(ctx: LdaContext, part: number): void {
   }
 }
 
-/** Places of this host's images in the file, part by part. All sizes are known before the first image is written. */
+/** File offsets of this host's images, part by part. All sizes are known before the first image is written. */
 function imagesOf(ctx: LdaContext): readonly number[] {
   const { images } = ctx.state;
   if (images.length > 0) return images;
@@ -192,7 +192,7 @@ const documentsBytes = (ctx: Sampling, own: Uint32Array) =>
 const ownListBytes = (own: Uint32Array) =>
   own[line.bytes]! - own[line.changing]! - padded(own[line.tokens]! * 4);
 
-/** Sets the places of an image's arrays, which begin at `region`. */
+/** Sets the addresses of an image's arrays, which begin at `region`. */
 function placeImage(ctx: LdaContext, own: Uint32Array, region: number): void {
   const list = region + own[line.changing]!;
   const documents = region + topicsBytes(ctx, own);
@@ -210,7 +210,7 @@ export function partBytes(ctx: Context<LdaOptions>, part: number) {
   return { documents, tokens, topics: tokens * samplerOf(ctx).topicBytes };
 }
 
-/** Sets the places of all windows of a part that stay in memory. Their documents and topics are pieces. */
+/** Sets the addresses of all windows of an in-memory part. Their documents and topics are pieces. */
 function placeInMemory(ctx: LdaContext, part: number, all: readonly Uint32Array[]): void {
   const { arena } = ctx;
   const { first } = hostParts(ctx, ctx.partitions, hostOfWorker(ctx, ctx.worker));
@@ -228,7 +228,7 @@ function placeInMemory(ctx: LdaContext, part: number, all: readonly Uint32Array[
   }
 }
 
-/** Builds the documents of a window without topics, and the list of their tokens by word, at the places in its line. */
+/** Builds a window's documents, without topics yet, and their token list by word, at the addresses in its line. */
 function buildWindow(ctx: LdaContext, own: Uint32Array, range: Range): void {
   const { kernels, arena } = ctx;
   const { perWord: cursors, shape } = ctx.state;

@@ -7,7 +7,7 @@
 //   entries   { topic, n_kw }     described in assembly/lda/sample.ts
 //   tokens    i32, words          N_w of each word, which stay on the home host
 //
-// A block is packed on its way (assembly/lda/travel.ts), and unpacked when it is needed.
+// A block is packed for sending (assembly/lda/travel.ts), and unpacked when it is needed.
 import type { Context, ScheduleContext } from '../../../program/program.ts';
 import { hostOfWorker, workerNear } from '../../parts.ts';
 import {
@@ -41,7 +41,7 @@ export function openBlock(ctx: Scope, block: number) {
 /** Byte offsets of rows, lengths and entries, in the order of a sampler's plan. */
 export type Table = readonly [rows: number, lengths: number, entries: number];
 
-/** The table of a block, for word numbers through all blocks. Addresses may be below 0: kernels compute modulo 2^32. */
+/** A block's table, shifted for global word indices. Addresses may be negative: kernels compute modulo 2^32. */
 export function tableOf(ctx: Scope, block: number): Table {
   const { first, rows, lengths, entries } = openBlock(ctx, block);
   return [rows - first * 4, lengths - first * 4, entries];

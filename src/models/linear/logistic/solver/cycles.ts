@@ -1,11 +1,12 @@
-// A direction for very many features in use: coordinate descent on the quadratic model, on the data's columns
-// (assembly/logistic/cycle.ts), instead of the second moments of a block, which have the square of its size.
+// The Newton direction when very many weights are nonzero: coordinate descent on the quadratic model, directly on the
+// data's columns (assembly/logistic/cycle.ts). The Gram matrix of a block would need memory quadratic in its size.
 //
-//   all features ─▶ turns over those that move, in a new order each ─▶ settled?
+//   all features ─▶ sweeps over the active ones, shuffled each time ─▶ settled?
 //        ▲                                                                 │ near the end
 //        └─────── once more over all: has another begun to violate? ◀──────┘
 //
-// One worker takes all turns, and needs all rows. So several hosts solve blocks (block.ts) instead.
+// The code calls a sweep a "turn". One worker does all sweeps and needs all rows, so runs on several hosts solve
+// blocks (block.ts) instead.
 import { createPrng } from '../../../../base/prng.ts';
 import type { Samples } from '../../../../data/dataset.ts';
 import type { PushContext } from '../../../../program/program.ts';
@@ -29,18 +30,18 @@ import { call } from '../../../call.ts';
 
 type Push = PushContext<LogisticOptions, unknown>;
 
-/** Entries of one kernel call: some milliseconds. */
+/** Matrix entries per kernel call: a few milliseconds of work. */
 const chunkEntries = 1 << 20;
-/** Bytes of a partition's place, and of a row's record. */
+/** Size of one entry in the buffers `places` (one per partition) and `records` (one per row). */
 const [placeBytes, recordBytes] = [16, 16] as const;
-/** Turns of one step, at most. */
+/** Maximum number of sweeps in one Newton step. */
 const turnsMax = 400;
 
-/** v.direction ← the step; returns the promised decrease. */
+/** v.direction ← the step; returns the predicted decrease. */
 export function* cyclesDirection(solver: Solver): Phases<number> {
   const { ctx, state } = solver;
   yield* summed(ctx, { kind: 'diagonal' }, { vector: 'diagonal' }, ['clear', 'direction']);
-  // No more exact than the quadratic model: its error grows with the square of the step.
+  // Solve only as accurately as the quadratic model deserves: its error grows with the square of the step.
   const share = Math.max(1e-4, Math.min(0.3, Math.sqrt(state.fall)));
   const of = { share, whole: state.fall <= cycles.closing, turn: state.passes } as const;
   const phase: Phase = { kind: 'cycles', ...penalties(solver), ...of };
@@ -54,7 +55,7 @@ export function* openColumnsHere(ctx: Scheduler): Phases<void> {
   yield* everyPartition(ctx, { kind: 'columns' });
 }
 
-/** A partition's columns, and where they are. */
+/** Opens a partition's columns and writes their addresses to `places`. */
 export function openCycles(ctx: Push, p: number): void {
   const { data, n } = shapeOf(ctx);
   const range = partitionRows(n, ctx.partitions, p);
@@ -63,7 +64,7 @@ export function openCycles(ctx: Push, p: number): void {
   ctx.arena.i32.set([place, starts, entries, records], (ctx.buffer('places') + p * placeBytes) / 4);
 }
 
-/** Fisher and Yates. */
+/** Fisher–Yates shuffle. */
 function shuffle(list: Int32Array, below: (bound: number) => number): void {
   for (let last = list.length - 1; last > 0; last--) {
     const other = below(last + 1);
@@ -73,7 +74,7 @@ function shuffle(list: Int32Array, below: (bound: number) => number): void {
   }
 }
 
-/** Repeats turns until the violations have shrunk to a share; returns their number. */
+/** Sweeps until the violations have shrunk to `share` of the first sweep's. Returns the number of sweeps. */
 export function turnCycles(ctx: Push, { l1, l2, share, whole, turn }: Cycles): number {
   const { arena, kernels, seed } = ctx;
   const { n, d } = shapeOf(ctx);
@@ -100,7 +101,7 @@ export function turnCycles(ctx: Push, { l1, l2, share, whole, turn }: Cycles): n
 }
 
 /**
- * One turn over the features, in pieces of a few milliseconds. The kernel moves the features that it keeps to the
+ * One sweep over the features, in pieces of a few milliseconds. The kernel moves the features that it keeps to the
  * front of each piece; here they are joined at the front of the list.
  */
 function oneTurn(ctx: Push, count: number, { l1, l2 }: Pick<Cycles, 'l1' | 'l2'>) {
@@ -129,7 +130,7 @@ function oneTurn(ctx: Push, count: number, { l1, l2 }: Pick<Cycles, 'l1' | 'l2'>
   return { kept, off: arena.f64[sum / 8] ?? 0 };
 }
 
-/** The intercept's Newton step in the model. */
+/** Takes a Newton step for the intercept on the quadratic model. */
 function moveIntercept(ctx: Push): void {
   const { kernels, arena } = ctx;
   const { n, d } = shapeOf(ctx);

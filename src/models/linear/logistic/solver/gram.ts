@@ -1,9 +1,9 @@
-// The curvature on a list of features, from all partitions: G = Σ h x xᵀ, f32.
+// The Hessian restricted to a list of features, summed over all partitions: G = Σ h x xᵀ, f32.
 import { cell, everyPartition, shapeOf, type Phases, type Scheduler } from './layout.ts';
 import { sumCell } from '../../shared/sums.ts';
 import { align } from '../../../../memory/address.ts';
 
-/** Values from one row of G to the next. */
+/** Row stride of G, in values. */
 export const strideOf = (k: number) => align(k, 4);
 export const triangleBytes = (k: number) => align(2 * k * (k + 1), 16);
 

@@ -20,23 +20,23 @@ import { losses, type Loss } from '../losses.ts';
 export type LogisticOptions = Lambdas & {
   /** The logistic loss when absent. */
   readonly loss?: Loss;
-  /** Number of classes of a softmax, whose vectors are spread; absent: one output. */
+  /** Number of classes of a softmax; its vectors are always spread. Absent for a model with one output. */
   readonly classes?: number;
-  /** With the loss `hinge`: number of classes that are each learnt against all others, one after the other. */
+  /** With the loss `hinge`: number of one-vs-rest classifiers ("machines"), trained one after the other. */
   readonly machines?: number;
   /** Share of the L1 penalty. */
   readonly alpha: number;
   readonly intercept: boolean;
-  /** Chooses the features that join a block besides those in use. */
+  /** Chooses which features with zero weight are added to a block. */
   readonly schedule: ScheduleKind;
-  /** Weights of class 0 and class 1, or 'balanced' for the same weight in all. */
+  /** Weights of class 0 and class 1, or 'balanced' to give both classes the same total weight. */
   readonly classWeights: ClassWeights;
   /** The solver ends when gap ≤ tolerance · scale. Without `scale`, the objective takes its place. */
   readonly tolerance: number;
   readonly scale?: number;
   /** Most passes over the data. */
   readonly passes: number;
-  /** Addresses of the weights that one λ begins with. */
+  /** Addresses of the warm-start weights, for training with a single λ. */
   readonly from?: FirstWeights;
   /** True if the vectors over the features are spread over the partitions (../../shared/spread.ts). */
   readonly isSpread: boolean;
@@ -45,7 +45,7 @@ export type LogisticOptions = Lambdas & {
 /** Weight of a row of each class. */
 export type Costs = { readonly c0: number; readonly c1: number };
 
-/** A machine by its number, for phases that need the labels of its rows. */
+/** Index of a one-vs-rest classifier, for phases that need its labels. */
 export type OfMachine = { readonly machine: number };
 
 /** Part `round` of `rounds` of a pass of the dual ascent (ascent.ts). */
@@ -61,22 +61,22 @@ export type Round = Costs &
     readonly lanes: number;
   };
 
-/** Features that a partition picks for a block (picks.ts). */
+/** Limits on the features that a partition picks for a block (picks.ts). */
 export type Reach = {
-  /** Least violation of the features that join the features in use, and the largest number that join. */
+  /** A feature with zero weight is picked if its violation is at least `least`; at most `most` are picked. */
   readonly least: number;
   readonly most: number;
 };
 
-/** Turns of coordinate descent on the columns (cycles.ts). */
+/** Parameters of the sweeps of coordinate descent on the columns (cycles.ts). */
 export type Cycles = {
   readonly l1: number;
   readonly l2: number;
-  /** Share of the first turn's violations at which the turns end. */
+  /** The sweeps end when the violations fall to this fraction of the first sweep's. */
   readonly share: number;
-  /** True if the turns end only when no feature outside the list violates its condition. */
+  /** True if the sweeps end only when no feature outside the list violates its condition. */
   readonly whole: boolean;
-  /** Selects the random numbers. */
+  /** Selects the random stream for shuffling. */
   readonly turn: number;
 };
 
@@ -107,7 +107,7 @@ export type Phase =
   | ({ readonly kind: 'cycles' } & Cycles)
   | ({ readonly kind: 'round' } & Round);
 export type Work = Shared<Phase>;
-/** Numbers by partition: what the kernels of `steps` return. Of `cycles` its turns. */
+/** A worker's answer: for `steps` the kernels' return values, by partition; for `cycles` the number of sweeps. */
 export type Answer = readonly (readonly number[])[];
 export type Scheduler = ScheduleContext<LogisticOptions, StepState<Work, Answer>>;
 export type Phases<T> = Stepping<Work, Answer, T>;
@@ -121,7 +121,7 @@ export const cell = {
   /** At the weights: Σ c loss, Σ c H(a), rows wrong, Σ h. */
   loss: 0,
   entropy: 1,
-  /** Of a softmax: the largest difference between two scores of a row, and the largest ‖x‖. */
+  /** Softmax only: the largest difference between two scores of a row, and the largest ‖x‖. */
   range: 1,
   longest: 4,
   wrong: 2,
@@ -129,9 +129,9 @@ export const cell = {
   /** Logistic loss: rows of class 1. Other losses: Σ c y; `exposed` is Σ c exp(o). */
   positives: 4,
   exposed: 5,
-  /** Only of losses that are not logistic: the part of `entropy` from rows with negative slopes. */
+  /** Non-logistic losses only: the part of `entropy` from rows with negative slopes. */
   entropyBelow: 6,
-  /** Where there is an ascent: Σ ‖x‖², and the results of a pass, approximate gap and Σ c loss. */
+  /** Dual ascent only: Σ ‖x‖², then the approximate gap and Σ c loss of a pass. */
   norms: 7,
   met: 8,
   metLoss: 9,
@@ -145,9 +145,9 @@ export const results = resultsIn('results', ['passes', 'wrong', 'solved', 'exhau
 /** A row for each λ or machine. */
 export const facts = resultsIn('facts', ['lambda', 'objective', 'gap', 'nonzeros']);
 
-/** Largest number of features for a preconditioner with all their second moments. */
+/** Limit on the number of features for using the full Gram matrix as preconditioner. */
 export const narrowMax = 512;
-/** Largest number of variables in a block, the intercept included: their second moments are kept. */
+/** Maximum number of variables in a block, including the intercept: their Gram matrix is kept in memory. */
 export const blockMax = 4096;
 /** Bytes of a partition's picked features (picks.ts): their number, and a record of each. */
 export const picksLine = 8 + blockMax * 32;
@@ -160,36 +160,36 @@ function isWide({ data }: Pick<Setup<unknown>, 'data'>): boolean {
   return storage === 'csr' && columns >= narrowMax && spill === undefined;
 }
 
-/** Least number of columns for spread vectors: with fewer, vectors that lie with the scheduler take less time. */
+/** Minimum number of columns for spreading the vectors. With fewer, keeping them on the scheduler is faster. */
 export const spreadMin = 1 << 14;
 export const isBroad = ({ storage, columns }: Samples): boolean =>
   storage === 'csr' && columns >= spreadMin;
 export const canSpread = (data: Samples): boolean => isBroad(data) && isWide({ data });
 export const isSpread = ({ options }: Pick<Sized, 'options'>): boolean => options.isSpread;
 
-/** Losses that are squares beyond a margin, whose rows have weights. */
+/** True for the squared hinge and the squared ε-insensitive loss. Their rows have weights. */
 export const isMargin = (loss: Loss | undefined): loss is Loss =>
   loss?.code === losses.hinge || loss?.code === losses.tube;
 
-/** Condition for a dual ascent (ascent.ts), which visits rows in any order, and has no L1. */
+/** True if dual ascent (ascent.ts) applies. It needs random access to the rows and does not support L1. */
 export function ascends(setup: Sized): boolean {
   const { alpha, loss, from } = setup.options;
   const isPlain = loss === undefined && (setup.data as Samples).weights === undefined;
   return alpha === 0 && isWide(setup) && (isPlain || isMargin(loss)) && from === undefined;
 }
 
-/** Most partitions that ascend at once, for more slow each other down, and entries that are worth one. */
+/** Lanes are partitions that ascend concurrently: one per `entries`. More than `most` slow each other down. */
 const lanes = { most: 8, entries: 1 << 20 } as const;
 export function lanesOf({ rows, columns, nonzeros, storage }: Samples): number {
   const entries = storage === 'csr' ? nonzeros : rows * columns;
   return Math.min(lanes.most, Math.max(2, Math.floor(entries / lanes.entries)));
 }
 
-/** Sizes from which rows are worth all partitions, and so all workers of a large run. */
+/** Data of at least this size uses all partitions, and so all workers of a large run. */
 const large = { entries: 1 << 24, columns: 1 << 20 } as const;
 
 /**
- * Partitions for wide rows that are not large: one for each lane. In 16 partitions such rows take up
+ * Number of partitions for wide data that is not large: one per lane. With 16 partitions such data takes up
  * to three times as long, since each partition has most of the columns.
  */
 export function fewLanes(data: Samples): number | undefined {
@@ -198,7 +198,7 @@ export function fewLanes(data: Samples): number | undefined {
   return isWide({ data }) && !isLarge ? lanesOf(data) : undefined;
 }
 
-/** Number of features in use from which columns are taken in turns, and the decrease that marks the end. */
+/** Sweeps (cycles.ts) start at `least` nonzero weights. A relative decrease up to `closing` counts as near the end. */
 export const cycles = { least: 1536, closing: 3e-3 } as const;
 export function canCycle(setup: Setup<LogisticOptions>): boolean {
   const { options, data, hosts } = setup;
@@ -206,13 +206,13 @@ export function canCycle(setup: Setup<LogisticOptions>): boolean {
   return options.alpha > 0 && many && hosts.length === 1 && !isSpread(setup);
 }
 
-/** Numbers of a column in a vector: a multiple of 4 for the classes of a softmax, with 0 behind them. */
+/** Values per column in a vector: 1, or the classes of a softmax padded with zeros to a multiple of 4. */
 export const widthOf = ({ classes }: Pick<LogisticOptions, 'classes'>): number =>
   classes === undefined ? 1 : align(classes, 4);
 
 /**
- * Sizes of the data, and of the scheduler's vectors: intercepts, at `last`, stand behind the features if these are
- * there.
+ * Sizes of the data and of the scheduler's vectors. A vector holds the features, unless they are spread, and then the
+ * intercepts, at index `last`.
  */
 export function shapeOf(ctx: Sized) {
   const data = ctx.data as Samples;
@@ -223,7 +223,7 @@ export function shapeOf(ctx: Sized) {
   return { data, n, d, width, last, length, bytes: 8 * length };
 }
 
-/** Vectors that a partition adds up: with an intercept the gradient of each of two classes, for the certificate. */
+/** Number of gradients that a partition sums. With an intercept, the certificate needs one for each of two classes. */
 export const gradients = ({ intercept, classes }: Pick<LogisticOptions, 'intercept' | 'classes'>) =>
   intercept && classes === undefined ? 2 : 1;
 
@@ -250,9 +250,9 @@ const vectorNames = [
 const vectorsKept = 4;
 export type Vectors = Readonly<Record<(typeof vectorNames)[number], number>>;
 
-/** Vectors that a softmax has no use for: its curvature does not depend on earlier weights. */
+/** Vectors that a softmax does not need: its curvature does not depend on earlier weights. */
 const unused: ReadonlySet<string> = new Set(['before', 'positive', 'free']);
-/** Names of the vectors, and the number of those that outlive a pass. */
+/** Names of the vectors, and how many of them outlive a pass. */
 export function namesOf({ classes }: Pick<LogisticOptions, 'classes'>) {
   if (classes === undefined) return { names: vectorNames, kept: vectorsKept };
   return { names: vectorNames.filter((name) => !unused.has(name)), kept: vectorsKept - 1 };
@@ -299,16 +299,16 @@ export function logisticBuffers(setup: Setup<LogisticOptions>): readonly BufferS
     // Scores, and curvatures.
     { name: 'z', bytes: classes === undefined ? n * 8 : 0 },
     { name: 'h', bytes: classes === undefined ? n * 8 : 0 },
-    // Duals and squares of the rows' lengths.
+    // Dual variables and squared norms of the rows.
     { name: 'alpha', bytes: ascends(setup) && classes === undefined ? n * 8 : 0 },
     { name: 'norms', bytes: ascends(setup) || classes !== undefined ? n * 8 : 0 },
     { name: 'order', bytes: ascends(setup) && isMargin(loss) ? n * 4 : 0 },
     { name: 'sums', bytes: partitions * sumsLine },
-    // For turns over the columns: a record for each row, the features, and the places of the partitions' columns.
+    // For cycles.ts: a record per row, the list of features, and the addresses of each partition's columns.
     { name: 'records', bytes: canCycle(setup) ? n * 16 : 0 },
     { name: 'list', bytes: canCycle(setup) ? d * 4 : 0 },
     { name: 'places', bytes: canCycle(setup) ? partitions * 16 + 16 : 0 },
-    // Messages from the scheduler, and the partitions' parts of the answers.
+    // The vector that the scheduler broadcasts, and the partitions' partial sums.
     { name: 'vector', bytes },
     { name: 'parts', bytes: partitions * gradients(options) * bytes },
     { name: 'balance', bytes: partitions * balanceBytes(setup) },

@@ -23,7 +23,7 @@ import { interceptsOf, largest, over, summed } from './vectors.ts';
 
 type Push = PushContext<LogisticOptions, { readonly columns: ReadonlyMap<number, Columns> }>;
 
-/** f64 cells of a feature in a line, behind the number of features. */
+/** Offsets in a feature's record, in f64 cells. A line holds the number of features, then their records. */
 const record = { number: 0, w: 1, g: 2, diagonal: 3, cells: 4 } as const;
 
 const lineAt = ({ buffer }: { buffer(name: string): number }, partition: number): number =>
@@ -33,7 +33,7 @@ const recordAt = (line: number, index: number): number => line + 1 + index * rec
 const shareLine = (ctx: Pick<Push, 'share'>, partition: number, count: number): void =>
   ctx.share('picks', partition * picksLine, 8 + count * record.cells * 8);
 
-/** Rounds of the search for a limit, with 16 limits each. In the first round, each limit is twice the limit before. */
+/** Rounds of the threshold search. Each tries 16 thresholds; in the first round they are a factor of 2 apart. */
 const rounds = 3;
 
 /** v.diagonal ← Σ h x² of all features. Conjugate gradients then have to compute their own diagonal again. */
@@ -43,8 +43,8 @@ export function* takeDiagonal({ ctx, state }: Solver): Phases<void> {
 }
 
 /**
- * A limit that about `room` violations reach, and the number of violations that reach the limit. v.free has the
- * violations of the features that are not in use.
+ * Finds a threshold that about `room` violations reach, and counts how many do. v.free holds the violations of the
+ * features with zero weight.
  */
 function* limitFor({ ctx }: Solver, room: number): Phases<{ least: number; reached: number }> {
   const top = yield* largest(ctx, 'free');
@@ -65,10 +65,10 @@ function* limitFor({ ctx }: Solver, room: number): Phases<{ least: number; reach
   return { least: to, reached };
 }
 
-/** Sizes of blocks, and the limit of a violation, as in assembly/logistic/violations.ts. */
+/** Block sizes, and the violation threshold `near` as in assembly/logistic/violations.ts. */
 type Wanted = {
   readonly near: number;
-  /** Least room for features that join the features in use. At most `usedMax` features are in use. */
+  /** `fresh`: minimum number of slots for new features. `usedMax`: maximum number of nonzero weights. */
   readonly fresh: number;
   readonly usedMax: number;
   /** True if Σ h x² of each feature is needed. */
@@ -76,8 +76,8 @@ type Wanted = {
 };
 
 /**
- * Picks the features in use, and about as many other features, with the largest violations of optimality. Undefined:
- * too many features are in use.
+ * Picks the features with nonzero weight, and about as many others with the largest violations of optimality. Returns
+ * undefined if too many weights are nonzero.
  */
 export function* pickSpread(
   solver: Solver,
@@ -133,7 +133,7 @@ export function* pickSpread(
   };
 }
 
-/** Places of a partition's vectors, of its line, and of the list of its picked features. */
+/** Addresses of a partition's vectors, its line, and its list of picked features. */
 function open(ctx: Push, p: number) {
   const place = placeOf(ctx, ctx.state.columns.get(p)!, namesOf(ctx.options).names);
   return { place, line: lineAt(ctx, p), list: place.at('free') / 4 };

@@ -20,7 +20,7 @@ function* measure(solver: Solver): Phases<void> {
   yield* summed(ctx, { kind: 'evaluate', c0, c1, machine }, { count, vector: 'g' }, ...steps);
 }
 
-/** Computes the state of the rows at the kept weights, in a process that has just begun. */
+/** Recomputes the per-row state from the saved weights, when a new process resumes the run. */
 export function* comeBack(solver: Solver): Phases<void> {
   if (solver.ctx.options.classes !== undefined) return yield* measure(solver);
   yield* over(solver.ctx, ['copy', 'w', 'start'], ['copy', 'before', 'w']);
@@ -29,7 +29,7 @@ export function* comeBack(solver: Solver): Phases<void> {
   yield* measure(solver);
 }
 
-/** Updates all rows to w; v.before: their previous weights. */
+/** Evaluates all rows at w, which counts as one pass. v.before holds the weights of the previous evaluation. */
 export function* evaluate(solver: Solver): Phases<void> {
   yield* measure(solver);
   solver.state.passes += 1;
@@ -43,7 +43,7 @@ function* goTo(solver: Solver, t: number): Phases<void> {
   yield* evaluate(solver);
 }
 
-/** A whole step along v.direction. */
+/** Takes a full step along v.direction. */
 export function* goOn(solver: Solver): Phases<void> {
   yield* over(solver.ctx, ['copy', 'w', 'start']);
   yield* goTo(solver, 1);
@@ -62,8 +62,8 @@ const decrease = 0.01;
 const halvingsMax = 40;
 
 /**
- * Moves w along v.direction until n F falls by a share of `slope` < 0, the promised decrease of a whole step.
- * Returns false when no step lowers it by more than rounding: w stays.
+ * Backtracking line search along v.direction (Armijo rule). `slope` < 0 is the predicted change of n F for a full step.
+ * Returns false, and leaves w unchanged, if no step lowers n F by more than rounding.
  */
 export function* search(solver: Solver, slope: number): Phases<boolean> {
   const { state } = solver;

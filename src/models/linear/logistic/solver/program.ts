@@ -1,12 +1,13 @@
-// Binary logistic regression with L1, L2 or both, and other smooth losses: Newton's method with a certificate. A softmax,
-// with L2 on wide, sparse rows: all of a column's numbers, one for each class, lie together (../../shared/spread.ts).
+// Newton's method with a duality-gap certificate, for binary logistic regression and other smooth losses, with L1, L2
+// or both. It also trains a softmax with L2 on wide, sparse rows. A column's weights for all classes are then stored
+// together (../../shared/spread.ts).
 //
-//   each pass: how far the end is, from what the rows said at w ── a direction ── a search along it
+//   each pass: the duality gap at w ── a direction ── a line search along it
 //   the direction, with L1:  a block of features that violate optimality, on its second moments (block.ts)
-//   with too many in use:    coordinate descent on the columns themselves (cycles.ts)
-//   without:                 conjugate gradients on products with the curvature (conjugate.ts)
-//   L2 on wide, sparse data: first an ascent of the dual, which leaves little to do (ascent.ts)
-//   a class against the rest: a machine for each, one after the other
+//   with too many nonzeros:  coordinate descent on the columns themselves (cycles.ts)
+//   without L1:              conjugate gradients on Hessian-vector products (conjugate.ts)
+//   L2 on wide, sparse data: dual ascent first, which leaves little to do (ascent.ts)
+//   one-vs-rest:             one classifier ("machine") per class, one after the other
 //
 // Everything that touches rows is a partial sum over a partition, folded in partition order; the scheduler does the
 // arithmetic on features. So the result has the same bits for any number of workers, and hosts exchange vectors
@@ -56,7 +57,7 @@ import { takeWeights, writeWeights } from './weights.ts';
 import { interceptsOf, largest, over } from './vectors.ts';
 import { pushLogistic, startLogistic, type LogisticState } from './worker.ts';
 
-/** The weights of the classes: as given, or such that both sum to n/2. */
+/** The class weights: as given, or balanced so that the rows of each class sum to n/2. */
 function costsOf(ctx: Scheduler): Costs {
   const { n } = shapeOf(ctx);
   const { classWeights: given } = ctx.options;
@@ -71,13 +72,13 @@ function costsOf(ctx: Scheduler): Costs {
 const interceptSteps = 30;
 /** Most Newton steps of the intercepts of all classes together. */
 const classSteps = 4;
-/** The next λ begins near its end: samples of the rows and rough blocks are not exact enough. */
+/** `fall` after a warm start, which is near the optimum: there, row samples and rough block solves are too inexact. */
 const warmFall = 0.01;
 
-/** Largest odds of the classes, where one of them has no weight. */
+/** Cap on the odds between the two classes, for the case that one has no weight. */
 const oddsMax = 1e15;
 
-/** The intercept that is best where all weights are 0, or close to that. */
+/** The optimal intercept for w = 0, or an approximation of it. */
 function firstIntercept({ ctx, c0, c1, logs }: Omit<Solver, 'state'>): number | readonly number[] {
   const { n } = shapeOf(ctx);
   const { intercept, loss, classes } = ctx.options;
@@ -96,7 +97,7 @@ function firstIntercept({ ctx, c0, c1, logs }: Omit<Solver, 'state'>): number | 
   return loss.code === losses.deviance ? Math.log(mean) : mean;
 }
 
-/** Moves the intercept alone, until it is best for the weights at hand. */
+/** Moves the intercept alone, until it is optimal for the current weights. */
 function* settleIntercept(solver: Solver): Phases<void> {
   const { ctx, v } = solver;
   const { f64 } = ctx.arena;
@@ -110,7 +111,7 @@ function* settleIntercept(solver: Solver): Phases<void> {
   }
 }
 
-/** Moves the intercepts of all classes together, until their slopes hardly count in the gap. */
+/** Moves the intercepts of all classes together, until their gradients contribute little to the gap. */
 function* settleClasses(solver: Solver): Phases<void> {
   const { ctx, v } = solver;
   if (balanceBytes(ctx) === 0) return;
@@ -124,7 +125,7 @@ function* settleClasses(solver: Solver): Phases<void> {
   }
 }
 
-/** Logarithms of the weights of a softmax's classes; a class that no row has is like the lightest other one. */
+/** Log of each softmax class's total weight. A class without rows gets the smallest weight among the others. */
 function* weighClasses(ctx: Scheduler): Phases<readonly number[]> {
   const { classes } = ctx.options;
   if (classes === undefined) return [];
@@ -137,7 +138,7 @@ function* weighClasses(ctx: Scheduler): Phases<readonly number[]> {
   return weights.map((weight) => Math.log(weight || least));
 }
 
-/** v.w ← 0, and the first intercept, which it returns. */
+/** Sets v.w to 0 with the initial intercept, and returns that intercept. */
 function* clearWeights(own: Omit<Solver, 'state'>): Phases<number | readonly number[]> {
   const { ctx } = own;
   const best = firstIntercept(own);
@@ -193,13 +194,13 @@ function* begin(ctx: Scheduler, own: Omit<Solver, 'state'>): Phases<State> {
   return state;
 }
 
-/** Steps that may hardly close the gap before directions get finer, each tenfold. */
+/** Number of slow steps, which hardly reduce the gap, to tolerate. Each further one tightens the accuracy tenfold. */
 const slowMost = 2;
 
 /**
- * Relative accuracy of a direction. It is as fine as the present gap or the tolerance justifies, and finer only if
- * earlier directions hardly closed the gap: where many columns add up to almost the same number in each row, these
- * columns and the intercept undo each other's steps.
+ * Relative accuracy of a Newton direction, chosen from the current gap and the tolerance. It is tightened if earlier
+ * directions hardly reduced the gap. That happens when many columns add up to almost the same number in each row: these
+ * columns and the intercept then undo each other's steps.
  */
 function shareFor({ state }: Solver, gap: number, tolerance: number): number {
   const { near = { gap: Infinity, slow: 0 } } = state;
@@ -210,10 +211,10 @@ function shareFor({ state }: Solver, gap: number, tolerance: number): number {
   return Math.min(0.3, Math.max(Math.sqrt(gap), 0.5 * Math.sqrt(tolerance / gap))) / finer;
 }
 
-/** Number of ends that were undone by rounding to f32: more of them would not be better. */
+/** Gives up after rounding to f32 has pushed a converged gap above the tolerance this often: more tries do not help. */
 const coarseMax = 10;
 
-/** Directions; columns are sorted when they are first needed. */
+/** Returns the function that computes a direction. It sorts the data into columns when it first needs them. */
 function openDirections(ctx: Scheduler) {
   let hasColumns = false;
   return function* direct(solver: Solver, gap: number): Phases<number> {
@@ -253,7 +254,7 @@ function* step(solver: Solver, direct: Directions): Phases<Found | undefined> {
   return yield* round(solver);
 }
 
-/** One step, or one pass of the ascent; returns whether it was the last one of all. */
+/** One step, or one pass of the ascent; returns true if the whole training is finished. */
 function* pass(solver: Solver, direct: Directions): Phases<boolean> {
   const { ctx, state } = solver;
   if (state.ascent !== undefined) {
@@ -270,7 +271,7 @@ function* pass(solver: Solver, direct: Directions): Phases<boolean> {
   Object.assign(state, { begun: state.passes, fall: warmFall, coarse: 0, near: undefined });
   if (state.found.length === state.lambdas.length) return true;
   if (ctx.options.machines === undefined) return ctx.ending;
-  // A run that is asked to end leaves no machine out: each has a pass or two.
+  // Even a run that is asked to end trains every remaining machine, for a pass or two.
   yield* nextMachine(solver);
   return false;
 }
@@ -283,7 +284,7 @@ function* nextMachine(solver: Solver): Phases<void> {
   yield* enter(solver, yield* clearWeights(solver));
 }
 
-/** Tells all hosts of the solutions. */
+/** Shares the solutions with all hosts. */
 function writeResults(ctx: Scheduler, { found, exhausted, passes }: State): void {
   ctx.share('out', 0, outBytes(ctx));
   found.forEach((own, row) => facts.write(ctx, own, row));
@@ -304,7 +305,7 @@ function* open(ctx: Scheduler): Phases<void> {
   yield* everyPartition(ctx, { kind: 'link' });
 }
 
-/** Goes on from a saved state. */
+/** Resumes from a saved state. */
 function* resume(solver: Solver): Phases<void> {
   const { ctx, state } = solver;
   if (state.ascent === undefined) yield* comeBack(solver);

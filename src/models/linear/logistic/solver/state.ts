@@ -12,7 +12,7 @@ export type Ascent = {
   pass: number;
   /** Approximate gap of the last pass; undefined before the first. */
   met: number | undefined;
-  /** A ridge pulls the intercept towards `centre`, and `pull` moves this centre; a number for each of several classes. */
+  /** An L2 penalty pulls the intercept towards `centre`; `pull` moves the centre. Lists, by class, for a softmax. */
   centre: number | readonly number[];
   pull: number | readonly number[];
 };
@@ -21,7 +21,7 @@ export type State = {
   /** Undefined while Newton's method runs. */
   ascent: Ascent | undefined;
   lambdas: Float64Array;
-  /** Solutions of the λ that are done, each of them the same for machines. */
+  /** Solutions so far: one per finished λ, or one per finished machine (all machines have the same λ). */
   found: readonly Found[];
   /** Number of λ that used up their passes. */
   exhausted: number;
@@ -30,18 +30,18 @@ export type State = {
   begun: number;
   /** Relative decrease of the objective in the last step. */
   fall: number;
-  /** Ends at this λ that were not valid after the weights were rounded. */
+  /** How often, at this λ, the gap met the tolerance but missed it once the weights were rounded to f32. */
   coarse: number;
   /** Preconditioner of the conjugate gradients, and the number of products that the last direction took. */
   moments: 'none' | 'diagonal' | 'centred' | 'all';
   products: number;
-  /** Relative gap before the last direction by products, and the number of those that hardly closed it; absent at first. */
+  /** Relative gap before the last conjugate-gradient direction, and the count of slow steps. Absent at first. */
   near?: { readonly gap: number; readonly slow: number };
   /** Number of features that a schedule without priorities has offered. */
   offered: number;
 };
 
-/** A solver at its point w, which the functions of all steps share. */
+/** The solver at its current point w. All step functions share this object. */
 export type Solver = Costs & {
   readonly ctx: Scheduler;
   readonly v: Vectors;
@@ -50,11 +50,11 @@ export type Solver = Costs & {
   readonly state: State;
 };
 
-/** Number of the machine at hand. */
+/** Index of the one-vs-rest classifier that is being trained. */
 export const machineOf = ({ ctx, state }: Solver): number =>
   ctx.options.machines === undefined ? 0 : state.found.length;
 
-/** n λα and n λ(1 − α) of the λ at hand. */
+/** n λα and n λ(1 − α) for the current λ. */
 export function penalties({ ctx, state }: Solver): { readonly l1: number; readonly l2: number } {
   const { alpha } = ctx.options;
   const scaled = shapeOf(ctx).n * state.lambdas[state.found.length]!;

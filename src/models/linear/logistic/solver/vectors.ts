@@ -1,5 +1,5 @@
-// Arithmetic on vectors over the features (../../shared/steps.ts). The vectors lie with the scheduler. For wide sparse rows
-// they may lie with the partitions (../../shared/spread.ts), and the scheduler has the intercepts.
+// Arithmetic on vectors over the features (../../shared/steps.ts). The scheduler holds the vectors. For wide sparse
+// rows they may be spread over the partitions (../../shared/spread.ts); the scheduler then holds only the intercepts.
 import { doSteps, isInTurn, type Place, type Step } from '../../shared/steps.ts';
 import {
   everyPartition,
@@ -35,7 +35,7 @@ function placeOf(ctx: Scheduler): Place {
   };
 }
 
-/** The intercepts' cells of a vector that lies with the scheduler. */
+/** View of the intercepts in one of the scheduler's vectors. */
 export function interceptsOf(ctx: Scheduler, vector: number): Float64Array {
   const { last, length } = shapeOf(ctx);
   return ctx.arena.f64.subarray(vector / 8 + last, vector / 8 + length);
@@ -72,8 +72,8 @@ export function* largest(
 }
 
 /**
- * A phase in which each partition adds up `count` vectors. The totals go to `vector` and the vectors behind it. Then
- * further steps follow.
+ * Runs a phase in which each partition computes `count` partial sums of vectors. Stores the totals in `vector` and the
+ * vectors after it, then runs `steps`.
  */
 export function* summed(
   ctx: Scheduler,

@@ -1,5 +1,5 @@
-// Weights of models, f32, as the solver's w and back. Spread vectors never come together: each partition takes its own
-// columns from the first model, and one partition after the other writes its columns into the result.
+// Converts between a model's f32 weights and the solver's w. Spread vectors are never gathered: each partition reads
+// its own columns from the first (warm-start) model, and the partitions write their columns to the result in turn.
 //
 //   first model, on every host ── take ──▶ own w ── bring ──▶ `out`, on the scheduler's host
 import { partOf } from '../../../../base/ranges.ts';
@@ -22,7 +22,7 @@ import { machineOf, type Solver } from './state.ts';
 type Push = PushContext<LogisticOptions, unknown>;
 type Either = Push | Scheduler;
 
-/** Places of a vector of `count` columns, and of as much scratch. */
+/** Addresses of a vector of `count` columns and of a scratch buffer of the same size. */
 type Vector = { readonly count: number; readonly w: number; readonly scratch: number };
 
 function ownVector(ctx: Push, columns: Columns): Vector {
@@ -30,7 +30,7 @@ function ownVector(ctx: Push, columns: Columns): Vector {
   return { count: columns.own, w: at('w'), scratch: at('curved') };
 }
 
-/** w ← rows of f32 at `from`, `stride` bytes apart; cells behind the classes become 0. */
+/** w ← rows of f32 at `from`, `stride` bytes apart; the padding after the classes becomes 0. */
 function widen(
   { arena, kernels, options }: Either,
   { count, w, scratch }: Vector,
@@ -44,10 +44,10 @@ function widen(
   kernels.f32_widen(count * width, scratch, w);
 }
 
-/** Bytes of a column in the first model. */
+/** Bytes per column in the warm-start model. */
 const strideOf = ({ classes = 1, machines = 1 }: LogisticOptions) => classes * machines * 4;
 
-/** w ← the weights of the first model. */
+/** w ← the weights of the warm-start model. */
 export function* takeWeights(solver: Solver): Phases<void> {
   const { ctx, v } = solver;
   const { options } = ctx;
@@ -74,7 +74,7 @@ export function takeOwn(ctx: Push, columns: Columns, { machine }: OfMachine): vo
 
 type Listed = OfMachine & Readonly<Record<'count' | 'ids' | 'values', number>>;
 
-/** Writes the f32 of listed columns into `out`. */
+/** Writes the f32 weights of the listed columns into `out`. */
 function setOut(
   { kernels, options, buffer }: Either,
   { count, ids, values, machine }: Listed,
@@ -87,7 +87,7 @@ function setOut(
 const isFar = ({ partitions, workers, hosts }: Either, partition: number): boolean =>
   hosts.length > 1 && partOf(partitions, workers, partition) >= hosts[0]!.last;
 
-/** Writes the weights of the machine at hand to where the model reads them. */
+/** Writes the current machine's weights to the buffer `out`, where the model reads them. */
 export function* writeWeights(solver: Solver): Phases<void> {
   const { ctx, v } = solver;
   const { d, width, last, length } = shapeOf(ctx);

@@ -46,7 +46,7 @@ import {
 } from './layout.ts';
 
 export type LogisticState = {
-  /** Scratch of kernels. Where vectors are spread it is made anew once the partitions' columns are counted. */
+  /** Scratch for kernels. With spread vectors it is reallocated once the partitions' columns are counted. */
   work: number;
   readonly rows: RowReader;
   /** The columns of each partition, where vectors are spread. */
@@ -57,11 +57,11 @@ type Of<Kind extends Phase['kind']> = Extract<Phase, { kind: Kind }>;
 
 /** Rows of one kernel call: about a millisecond. */
 const chunkRows = 2048;
-/** Rows of a group of the dual ascent, as in assembly/logistic/ascent.ts, and groups of a call. */
+/** Rows per group in the dual ascent, as in assembly/logistic/ascent.ts, and groups per kernel call. */
 const groupRows = 32;
 const chunkGroups = chunkRows / groupRows;
 
-/** Bytes of scratch for rows with so many columns. */
+/** Bytes of scratch for rows with `columns` columns. */
 function workBytes(ctx: Context<LogisticOptions>, columns: number): number {
   const { data, width } = shapeOf(ctx);
   const products = data.storage === 'csr' ? 0 : gramWorkBytes(momentsMax(ctx));
@@ -88,7 +88,7 @@ type Slice = {
   readonly h: number;
 };
 
-/** Place of the curvatures, or the probabilities, of a row of partition p. */
+/** Address of a row's curvature, or of its probabilities for a softmax. The row is in partition p. */
 function curvatureAt(ctx: Push, p: number, row: number): number {
   const { classes } = ctx.options;
   if (classes === undefined) return ctx.buffer('h') + row * 8;
@@ -115,7 +115,7 @@ function slices(ctx: Push, p: number, each: (slice: Slice) => void): void {
 
 const lineOf = (ctx: Push, p: number) => ctx.buffer('sums') + p * sumsLine;
 
-/** Places of the vector that the rows of partition p see, and of their sums, `bytes` each. */
+/** Addresses of partition p's input vector and of its partial sums. Each vector has `bytes` bytes. */
 function vectorsOfRows(ctx: Push, p: number, count = 1) {
   const { bytes, width } = shapeOf(ctx);
   const vector = ctx.buffer('vector');
@@ -149,13 +149,13 @@ function closeSums(ctx: Push, p: number, count = 1, isTurn = false): void {
   giveSums(ctx, columns, { sums: count, isTurn });
 }
 
-/** Rows of partition p, by their directory. */
+/** Address of partition p's row directory, and its number of rows. */
 function rowsOf(ctx: Push, p: number) {
   const { first, last } = partitionRows(shapeOf(ctx).n, ctx.partitions, p);
   return { directory: ctx.buffer('directory') + first * 16, count: last - first };
 }
 
-/** Makes room for vectors over the columns of partition p's rows. */
+/** Allocates the vectors over the columns of partition p's rows. */
 function make(ctx: Push, p: number): void {
   const { options } = ctx;
   const { width } = shapeOf(ctx);
@@ -184,7 +184,7 @@ function shareDuals(ctx: Push, p: number): void {
   ctx.share('alpha', first * 8, (last - first) * 8);
 }
 
-/** Sums up the labels as a machine sees them; all duals are 0. */
+/** Starts a one-vs-rest classifier: resets the duals to 0 and sums its labels. */
 function begin(ctx: Push, p: number, { machine }: OfMachine): void {
   const { kernels, arena } = ctx;
   if (ascends(ctx)) {
@@ -205,7 +205,7 @@ function begin(ctx: Push, p: number, { machine }: OfMachine): void {
   });
 }
 
-/** Opens the row directory and sums up the constants; all scores are 0. */
+/** Opens the row directory, resets the scores to 0, and sums the labels and the norms of the rows. */
 function open(ctx: Push, p: number): void {
   const { data } = shapeOf(ctx);
   const { kernels, arena } = ctx;
@@ -251,8 +251,8 @@ function balance(ctx: Push, p: number): void {
 }
 
 /**
- * The loss of a machine, weights and offsets from a row on; undefined for the logistic loss of rows that weigh the
- * same.
+ * Kernel arguments for a machine's loss, with the addresses of the row weights and offsets from `row` on. Undefined
+ * for the logistic loss on unweighted rows.
  */
 function lossOf({ data, options }: Push, row: number, machine: number) {
   const samples = data as Samples;
@@ -322,7 +322,7 @@ function product(ctx: Push, p: number): void {
   closeSums(ctx, p);
 }
 
-/** Σ h x² of the columns, or their means Σ h x, for which one output takes a product. */
+/** Σ h x² of each column, or for a softmax's `means` Σ h x. Models with one output get the means from `product`. */
 function moments(ctx: Push, p: number, { kind }: Pick<Work, 'kind'>): void {
   const { kernels, options, state } = ctx;
   const { data, width } = shapeOf(ctx);
@@ -338,7 +338,7 @@ function moments(ctx: Push, p: number, { kind }: Pick<Work, 'kind'>): void {
   closeSums(ctx, p);
 }
 
-/** Place of a list with the slots of the columns, for the rows of partition p. */
+/** Address of the map from partition p's columns to their slots in the Gram matrix. */
 function mapOf(ctx: Push, p: number): number {
   if (!isSpread(ctx)) return ctx.buffer('map');
   const { vector, parts, bytes } = vectorsOfRows(ctx, p);
@@ -366,7 +366,7 @@ type Lane = {
 };
 type Climb = Omit<Of<'round'>, 'pass' | 'round' | 'rounds'>;
 
-/** Places of the rows of a lane, and of what is known of them. */
+/** Addresses of a lane's row directory, norms and duals. */
 const rowsOfLane = ({ buffer }: Push, { first }: Lane) => ({
   directory: buffer('directory') + first * 16,
   norms: buffer('norms') + first * 8,
@@ -383,8 +383,8 @@ function climbLogistic(ctx: Push, lane: Lane, of: Climb, from: number, to: numbe
 const marginLine = { size: 0, limit: 3, met: 4, loss: 8, length: 9 } as const;
 
 /**
- * Ascends over groups [from, to) of a lane, with a loss that has a margin. Only rows without weight leave the list of
- * rows, which keeps the order of the file.
+ * Ascends over groups [from, to) of a lane, with a margin loss. The list of rows stays in file order; only rows with
+ * weight 0 are removed from it.
  */
 function climbMargin(ctx: Push, lane: Lane, of: Climb, from: number, to: number): void {
   const { arena, state } = ctx;
@@ -426,7 +426,7 @@ function listRows(ctx: Push, { first, last }: Range): void {
   for (let row = first; row < last; row++) ctx.arena.i32[order + row] = row - first;
 }
 
-/** Part of a pass of the dual ascent, on a copy of the weights, whose changes are the sums. */
+/** One round of the dual ascent, on a copy of the weights. The changes of the copy are the partition's sums. */
 function round(ctx: Push, p: number, { pass, round: turn, rounds, ...of }: Of<'round'>): void {
   if (!isInTurn(of.turn, p)) return;
   const { arena, seed, partitions, options } = ctx;
@@ -458,7 +458,7 @@ function round(ctx: Push, p: number, { pass, round: turn, rounds, ...of }: Of<'r
   const end = Math.floor((groups * (turn + 1)) / rounds);
   const lane = { first, last, groups, a, c, w, d: bytes / 8 - 1, sums };
   const climb = isMargin(options.loss) ? climbMargin : climbLogistic;
-  // Rows without weight have left the list in the pass before.
+  // Rebuild the list: the previous pass removed the rows with weight 0.
   if (turn === 0 && isMargin(options.loss)) listRows(ctx, lane);
   for (let from = Math.floor((groups * turn) / rounds); from < end; from += chunkGroups) {
     ctx.poll();
@@ -492,7 +492,7 @@ const phases = {
 
 /** Runs a phase over a worker's partitions, and returns the parts that other hosts need. */
 export function pushLogistic(ctx: Push, work: Work): Answer {
-  // For all rows at once; on one host, so that nothing has to be shared.
+  // Covers all rows at once. It runs only on a single host, so nothing has to be shared.
   if (work.kind === 'cycles') return [[turnCycles(ctx, work)]];
   const own = Array.from({ length: work.last - work.first }, (_, i) => work.first + i);
   if (work.kind === 'share') {

@@ -4,8 +4,8 @@
 //           on its own copy of W, in an order that is new each pass; W ← W + (1/σ) Σ_p ΔW_p with
 //           subproblems made σ times as curved (CoCoA+, Ma et al. 2015: σ = P is safe; 0.625 P is
 //           enough when copies are merged often, and is raised to P if the gap does not fall)
-//   certificate, when the gap that the pass met is small enough: mend the duals until they are feasible, rebuild the
-//           weights that belong to them, and measure the gap in f64 (assembly/models/softmax-certificate.ts)
+//   certificate, once the gap estimated during the pass is small enough: correct the duals to be feasible, rebuild the
+//           weights from them, and measure the gap in f64 (assembly/models/softmax-certificate.ts)
 import type { Samples } from '../../../../data/dataset.ts';
 import { rangeOf } from '../../../../base/ranges.ts';
 import { walkPasses } from '../../../../program/passes.ts';
@@ -40,7 +40,7 @@ function planCorrection(ctx: Scheduler): void {
   out.set(solveClasses(K, parts));
 }
 
-/** Weights without centring and the intercept row, from the tables, to `out`; returns ‖W‖². */
+/** Copies the weights from the tables to `out`, undoes the centring and adds the intercept row; returns ‖W‖². */
 function writeOut(ctx: Scheduler, out: number, biasNow: Float64Array): number {
   const { arena, kernels, options } = ctx;
   const { features, rowBytes } = batchShape(ctx);
@@ -57,7 +57,7 @@ function writeOut(ctx: Scheduler, out: number, biasNow: Float64Array): number {
   return kernels.f32_sum_squares((features * rowBytes) / 4, out);
 }
 
-/** Largest remaining error of Σ (α − e_y), times the largest intercept that could exploit it. */
+/** Bounds the effect of infeasible duals on the gap: ‖Σ (α − e_y)‖₁ / n, times the largest intercept. */
 function imbalance(ctx: Scheduler): number {
   const { arena, options, partitions } = ctx;
   const { classes: K, rowBytes, features } = batchShape(ctx);
@@ -77,7 +77,7 @@ function imbalance(ctx: Scheduler): number {
   return (off / n) * largest;
 }
 
-/** Mends the duals and rebuilds weights from them, into the tables. */
+/** Makes the duals feasible and rebuilds the weights in the tables from them. */
 function* mend(ctx: Scheduler): Phases<void> {
   const { rowBytes, features } = batchShape(ctx);
   yield* everyPartition(ctx, { kind: 'balance' });
@@ -108,9 +108,9 @@ function* everyLane(ctx: Scheduler, plan: RoundPlan): Phases<void> {
 }
 
 /**
- * Rounds of a pass. Copies that merge often need a smaller σ (0.625 P, measured; stable above P/2),
- * but a round must be worth its meeting: a good fraction of a millisecond, and several times the
- * copying of the weights. A lane's share of a round is at most an eighth of all rows.
+ * Number of rounds in a pass. Copies that merge often need a smaller σ (0.625 P, measured; stable above P/2),
+ * but a round must outweigh its synchronization: it should take a good fraction of a millisecond, and several times
+ * as long as copying the weights. A lane's share of a round is at most an eighth of all rows.
  */
 function roundsOf(ctx: Scheduler): number {
   const { lanes } = ctx.options;
@@ -131,15 +131,15 @@ type State = {
   readonly centre: Float64Array;
   readonly multiplier: Float64Array;
   sigma: number;
-  /** The smallest gap that a pass has met. */
+  /** The smallest gap estimate of any pass so far. */
   least: number;
   certifyAfter: number;
 };
 
-/** M = ‖x̄‖². boost: B² of the intercept's value. */
+/** M = ‖x̄‖². boost = B², where B is the value of the constant feature that stands for the intercept. */
 type Terms = { readonly M: number; readonly boost: number };
 
-/** All rounds of a pass; the intercepts that they reach. */
+/** Runs all rounds of a pass; returns the resulting intercepts. */
 function* ascendOnce(ctx: Scheduler, { M, boost }: Terms, state: State): Phases<Float64Array> {
   const { centre, multiplier, sigma } = state;
   const { rows: n } = ctx.data as Samples;

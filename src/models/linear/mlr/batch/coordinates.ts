@@ -1,6 +1,6 @@
-// Coordinates in which a descent of mlr is fast: every column centred and scaled under the rows' curvature, for
-// each class (assembly/models/softmax-coordinates.ts), and where features are few without the correlations between
-// columns. This is a change of variables: data and objective stay the same.
+// The preconditioner of mlr's descent. For each class, every column is centred and scaled, with rows weighted by their
+// curvature (assembly/models/softmax-coordinates.ts). If there are few features, the columns are also
+// decorrelated. This is a change of variables: data and objective stay the same.
 import type { Samples } from '../../../../data/dataset.ts';
 import type { Parts } from '../../../../program/passes.ts';
 import {
@@ -15,7 +15,7 @@ import {
   type Scheduler,
 } from './layout.ts';
 
-/** Possible error of a variance due to f64 sums and samples of the rows, as a share of it. */
+/** Relative error allowed for in a variance, from f64 sums and from sampling the rows. */
 const slack = 1e-6;
 
 /** Factorizes the correlations; false if rounding errors leave no inverse. */
@@ -41,13 +41,13 @@ function factorize(ctx: Scheduler): boolean {
 }
 
 /**
- * Largest cost of the correlations, as a number of gradients. On public tables, correlations nearly always save more.
+ * Correlations that cost at most this many gradients are used at once. On public tables they nearly always save more.
  */
 const cheapPasses = 10;
 
 /**
  * Measures coordinates at `point`, in one pass over the data; returns whether they include correlations. Expensive
- * ones wait until the steps without them have taken as long.
+ * correlations are put off until the steps taken without them have cost as much.
  */
 export function* measureCoordinates(ctx: Scheduler, steps: number): Phases<boolean> {
   const { kernels, partitions, options } = ctx;
@@ -91,7 +91,7 @@ export function divideByCurvature(
   kernels.softmax_leave(features, K, wide, intercept, factor, means, scales, vector);
 }
 
-/** Buffers that the coordinates are in. */
+/** The buffers that hold the coordinates, for checkpoints. */
 export function coordinatesKept(ctx: Scheduler, correlated: boolean): Parts {
   const shape = batchShape(ctx);
   const { features } = shape;

@@ -1,8 +1,8 @@
 // mlr by preconditioned L-BFGS in f64: the method of the batch solver where dual ascent would be slow. Columns may
-// have any scale and lie anywhere (assembly/models/softmax64.ts).
+// have any scale and offset (assembly/models/softmax64.ts).
 //
 //   d_t = −H_t g_t,  H_t from the last m pairs (s, y) by the two-loop recursion (Nocedal 1980)
-//   H_0              the inverse curvature in coordinates.ts's coordinates, looked at again as W moves
+//   H_0              the preconditioner of coordinates.ts, recomputed now and then as W moves
 //   W ← W + t d,     t by bisection to the weak Wolfe conditions (c₁ = 1e-4, c₂ = 0.9)
 //
 // The scheduler does the vector arithmetic (d·K values); the workers evaluate loss and gradient. So it also runs on
@@ -24,7 +24,7 @@ import {
 } from './layout.ts';
 import { sumCell } from '../../shared/sums.ts';
 
-/** Byte offsets of vectors of d [+ 1] rows: those that outlive a step come first in `descent`. */
+/** Byte offsets of vectors of d [+ 1] rows. The vectors kept between steps come first in the buffer `descent`. */
 function openVectors(ctx: Scheduler) {
   const shape = batchShape(ctx);
   const bytes = shape.rows * wideBytes(shape);
@@ -46,7 +46,7 @@ function openVectors(ctx: Scheduler) {
 }
 type Vectors = ReturnType<typeof openVectors>;
 
-/** Σ loss + nλ/2 ‖W‖² at `point`, its gradient into `gradient`. */
+/** Returns Σ loss + nλ/2 ‖W‖² at `point`, and writes its gradient to `gradient`. */
 function* evaluate(ctx: Scheduler, vectors: Vectors): Phases<number> {
   const { kernels, options, partitions } = ctx;
   const { gradient, point, length, penalized, bytes } = vectors;
@@ -59,9 +59,8 @@ function* evaluate(ctx: Scheduler, vectors: Vectors): Phases<number> {
 }
 
 /**
- * Upper bound of the objective at `point` above the optimum, by its dual point: ‖g‖²/2nλ, g the gradient on centred
- * columns. Σ (p − e_y) has to be 0 for a dual point; its error is weighted with the largest intercept of centred
- * columns.
+ * Duality gap at `point`: ‖g‖²/2nλ, where g is the gradient on centred columns. A feasible dual point needs
+ * Σ (p − e_y) = 0. The remaining error is added, multiplied by the largest intercept of the centred model.
  */
 function gapAt(ctx: Scheduler, vectors: Vectors): number {
   const { kernels, arena, options } = ctx;
@@ -95,13 +94,13 @@ type State = {
   correlated: boolean;
   /** Pairs (s, y) of the last steps, newest last: the slots of their vectors, and 1 / s·y. */
   readonly pairs: { readonly slot: number; readonly rho: number }[];
-  /** Pairs so far. */
+  /** Number of pairs recorded so far. */
   taken: number;
   /** s·y / y·H₀y of the newest pair. */
   gamma: number;
 };
 
-/** Adds the step from `start`, where the gradient was `before`, to `point`. */
+/** Records the L-BFGS pair of the last step, which went from `start` (with gradient `before`) to `point`. */
 function remember(ctx: Scheduler, vectors: Vectors, state: State): void {
   const { kernels, arena } = ctx;
   const { length, bytes, point, start, gradient, before, direction } = vectors;
@@ -176,7 +175,7 @@ function* search(ctx: Scheduler, vectors: Vectors, from: number): Phases<number 
   return undefined;
 }
 
-/** Number of steps after which the curvature is measured again. */
+/** Step counts at which the curvature is measured again. */
 const refreshAt: ReadonlySet<number> = new Set([5, 10, 25, 50, 90, 150, 230, 330]);
 
 /** `point` ← W = 0, or the weights of a trained model. */

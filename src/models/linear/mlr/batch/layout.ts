@@ -20,7 +20,7 @@ export type MlrBatchOptions = {
   readonly method: 'auto' | 'ascent' | 'descent';
   /** Number of copies of the weights that a dual ascent uses at the same time. */
   readonly lanes: number;
-  /** Addresses of the weights that a descent begins with, K a feature, and of the intercepts. */
+  /** Addresses of the warm-start weights (K per feature) and intercepts, for a descent. */
   readonly from?: FirstWeights;
 };
 
@@ -29,7 +29,7 @@ export const cell = {
   /** Results of a descent at its point. */
   pointLoss: 0,
   pointWrong: 2,
-  /** Results of a pass, measured on the way. */
+  /** Results of an ascent pass, accumulated while it runs. */
   gap: 0,
   loss: 1,
   norms: 2,
@@ -49,7 +49,7 @@ export type RoundPlan = {
   /** Steps from … to − 1, shared out over the lanes. */
   readonly from: number;
   readonly to: number;
-  /** σ: how much more curved than alone. */
+  /** σ of CoCoA+: the factor by which each lane scales the curvature of its subproblem. */
   readonly sigma: number;
   readonly M: number;
   readonly boost: number;
@@ -62,13 +62,13 @@ export type Phase =
   | { readonly kind: 'start'; readonly M: number }
   | ({ readonly kind: 'round' } & RoundPlan);
 export type MlrBatchWork = Shared<Phase>;
-/** Phases of a schedule that end with a result. */
+/** A generator that yields phases and returns a T. */
 export type Phases<T> = Stepping<MlrBatchWork, void, T>;
 export type Scheduler = ScheduleContext<MlrBatchOptions, StepState<MlrBatchWork, void>>;
 
 type Conclusion = {
   readonly objective: number;
-  /** Upper bound of the objective above the optimum. */
+  /** Upper bound on objective − optimum. */
   readonly gap: number;
   readonly passes: number;
   /** Rows that the weights in `out` get wrong. */
@@ -77,7 +77,7 @@ type Conclusion = {
   readonly stalled?: boolean;
 };
 
-/** Writes the results down; returns whether the gap is small enough. */
+/** Stores and reports the results; returns whether the gap is small enough. */
 export function conclude(ctx: Scheduler, { stalled = false, ...found }: Conclusion): boolean {
   const { objective, gap, passes } = found;
   results.write(ctx, { ...found, stalled: Number(stalled) });
@@ -96,7 +96,7 @@ const ownCorrelationsMax = 32;
 /** Bytes of a row of f64, for all classes. */
 export const wideBytes = ({ classes }: Pick<MlrShape, 'classes'>) => align(classes * 8, 16);
 
-/** Matrices of correlations: two classes share one. */
+/** Number of correlation matrices: one per class for few features and over two classes, else one; 0 for wide data. */
 export function correlationsOf({ features, classes }: MlrShape): number {
   if (features > correlatedMax) return 0;
   return classes > 2 && features <= ownCorrelationsMax ? classes : 1;
@@ -132,11 +132,11 @@ export function correlatedPasses(
 export const correlationsBytes = (shape: MlrShape) =>
   correlationsOf(shape) * (shape.features + 1) ** 2 * 8;
 
-/** Vectors of a descent besides its history, and the bytes that all of them may take. */
+/** Number of vectors of a descent besides its L-BFGS history, and the memory budget of the history. */
 const descentVectors = 4;
 const historyBytesMax = 1 << 30;
 
-/** Pairs of the limited-memory history of a descent. */
+/** Number of pairs in the L-BFGS history. */
 export function historyPairs(shape: MlrShape): number {
   const pairBytes = 2 * shape.rows * wideBytes(shape);
   return Math.max(4, Math.min(10, Math.floor(historyBytesMax / pairBytes)));
@@ -203,7 +203,7 @@ function ascentBuffers(shape: MlrShape, n: number, partitions: number): readonly
   ];
 }
 
-/** Pages that a dual ascent never touches. */
+/** Buffers of the descent. A dual ascent never touches their pages. */
 function descentBuffers(shape: MlrShape, partitions: number): readonly BufferSpec[] {
   const { features, rows } = shape;
   const wide = wideBytes(shape);

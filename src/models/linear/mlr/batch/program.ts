@@ -7,8 +7,8 @@
 //   preconditioned L-BFGS (descent.ts)   else: columns of any scale, and far from 0
 //
 // Partitions are a fixed number, never the number of workers; sums are taken in partition order:
-// the result is the same bits for any number of workers. Needs λ > 0. Several hosts descend: a
-// round of the ascent goes through rows of all partitions, and a host has only its own.
+// the result is the same bits for any number of workers. Needs λ > 0. Runs on several hosts use descent: a
+// round of the ascent visits rows of all partitions, and a host has only its own.
 import { assert } from '../../../../base/assert.ts';
 import type { Samples } from '../../../../data/dataset.ts';
 import { defineProgram } from '../../../../program/program.ts';
@@ -31,8 +31,8 @@ import { sumCell } from '../../shared/sums.ts';
 import { descend } from './descent.ts';
 
 /**
- * Limits within which dual ascent is the faster method, measured in bench/: rows that are short enough for their
- * number (mean q), and columns whose offsets are small enough, compared with their variation, for its f32.
+ * Dual ascent is the faster method within these limits, measured in bench/. The rows' mean q must be small. The column
+ * means must also be small compared with the variation, because the ascent computes in f32.
  */
 const ascent = { meanQMax: 20, wideMeanQMax: 100, offsetMax: 1e4 } as const;
 
@@ -61,7 +61,7 @@ function ascends(ctx: Scheduler, M: number, meanNorm: number): boolean {
   if (options.method === 'ascent') return true;
   const { features } = batchShape(ctx);
   const meanQ = meanNorm / (options.lambda * (ctx.data as Samples).rows);
-  // Wide data has no correlations to descend with: dual ascent is used for longer rows too.
+  // On wide data the descent cannot decorrelate the columns, so dual ascent wins up to a larger q.
   const most = features > correlatedMax ? ascent.wideMeanQMax : ascent.meanQMax;
   return meanQ <= most && M <= ascent.offsetMax * meanNorm;
 }

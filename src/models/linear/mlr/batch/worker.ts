@@ -69,7 +69,7 @@ function sliceOf({ state, options }: Push, { rows }: Slice) {
 
 const sumsOf = (ctx: Push, p: number): number => ctx.buffer('sums') + p * sumsLine;
 
-/** Places of the duals from a row on, and of what belongs to them. */
+/** Addresses of the duals and the other per-row values, from `row` on. */
 function dualsOf({ buffer, state }: Push, row: number) {
   return {
     alpha: buffer('alpha') + row * state.shape.rowBytes,
@@ -90,7 +90,7 @@ function sumColumns(ctx: Push, p: number): void {
   slices(ctx, p, ({ rows }) => ctx.kernels.rows_sum_columns(...rows, sums, ctx.state.work));
 }
 
-/** First duals e_y, and every row's m_i and ‖x_i − x̄‖². */
+/** Initializes the duals to e_y, and computes every row's m_i and ‖x_i − x̄‖². */
 function startDuals(ctx: Push, p: number, { M }: { readonly M: number }): void {
   const { arena, state, options } = ctx;
   const mean = options.intercept ? ctx.buffer('mean') : 0;
@@ -118,7 +118,7 @@ function dualRound(ctx: Push, p: number, plan: RoundPlan): void {
   arena.copy(copy, weights.at, features * rowBytes);
   arena.copy(local, shared.at, 3 * rowBytes);
   const sums = sumsOf(ctx, p);
-  // A pass adds up over its rounds.
+  // The sums accumulate over the rounds of a pass.
   if (plan.from === 0) arena.f64.fill(0, sums / 8, sums / 8 + 2);
   const source = { storage: storageCode[data.storage], d: features, scale: data.scale };
   const intercept = options.intercept ? 1 : 0;
@@ -163,7 +163,7 @@ function measureBalance(ctx: Push, p: number): void {
   });
 }
 
-/** Mends the duals and rebuilds the weights from them (the tables were cleared before). */
+/** Makes the duals feasible and rebuilds the weights from them (the tables were cleared before). */
 function rebuild(ctx: Push, p: number): void {
   const { state, options } = ctx;
   const { data, shape } = state;
@@ -218,7 +218,7 @@ function measureGradient(ctx: Push, p: number): void {
 
 const momentBytes = (shape: MlrShape) => (2 * shape.features + 1) * wideBytes(shape);
 
-/** Moments of the columns under the rows' curvature at `point`, and with `correlations` of pairs of them. */
+/** Column moments, weighted by the rows' curvature at `point`. `correlations` adds the moments of column pairs. */
 function addCurvature(ctx: Push, p: number, { kind }: Pick<MlrBatchWork, 'kind'>): void {
   const { data, shape, work } = ctx.state;
   const isCorrelated = kind === 'correlations';

@@ -1,9 +1,9 @@
-// svm --kernel rbf: a linear machine on the likeness of rows to some of them (Nyström's method), so that it takes as many
-// rows as a linear one.
+// svm --kernel rbf: a linear machine on each row's RBF similarity ("likeness") to a few landmark rows (Nyström's
+// method). It therefore scales to as many rows as a linear machine.
 //
 //   z(x) = Σ_j β_j exp(−γ ‖s (x − c) − l_j‖²) + b        l: `landmarks` rows of the training data; s, c: scales, centres
 //
-// γ and λ are chosen by rows that are held out, unless they are given.
+// γ and λ are tuned on held-out rows, unless they are given.
 import { refuse } from '../../../../base/errors.ts';
 import { createPrng } from '../../../../base/prng.ts';
 import type { Samples } from '../../../../data/dataset.ts';
@@ -27,7 +27,7 @@ type Values = ValuesOf<typeof svmOptions>;
 export type SvmRequest = TrainRequest<Samples, Values>;
 type TrainLinear = (session: Session, request: SvmRequest) => Promise<Learnt>;
 
-/** Facts of such a machine besides those of a linear one. */
+/** The facts that an RBF machine adds to a linear machine's. */
 export type KernelFacts = {
   readonly kernel: 'rbf';
   readonly gamma: number;
@@ -38,14 +38,14 @@ export type KernelFacts = {
 export const isKernel = ({ facts }: Pick<TrainedModel, 'facts'>): boolean =>
   facts['kernel'] === 'rbf';
 
-/** Rows that choose γ and λ, and their landmarks. */
+/** Number of rows and of landmarks used for tuning γ and λ. */
 const judges = { rows: 2000, landmarks: 200 } as const;
-/** Values of γ that are tried, times the number of columns; and shares of the default λ. */
+/** The tuning grid: γ times the rows' total variance, and λ as a fraction of its default. */
 const tried = { widths: [0.3, 1, 3, 9], penalties: [1, 0.1] } as const;
-/** Gaps that are small enough: to choose, and by default in the end. Held-out scores change little below. */
+/** Gap tolerances: for tuning, and the default for the final training. Tighter ones hardly change held-out scores. */
 const roughly = 0.05;
 export const kernelTolerance = 0.01;
-/** Rows that are predicted at once: their likenesses lie in memory. */
+/** Rows per prediction batch: their likenesses must fit in memory. */
 const atOnce = 1 << 15;
 
 /** Mean squared distance of the scaled rows from their centre. */
@@ -105,12 +105,12 @@ async function likenessOf(
   return { ...known, ...shape, columnNames: [], blocks };
 }
 
-/** Share of the rows whose class a linear machine finds on likenesses. */
+/** Accuracy of a linear machine on the likenesses in `data`. */
 type Score = (session: Session, learnt: Learnt, data: Samples) => Promise<number>;
 
 type Chosen = { readonly gamma: number; readonly lambda: number };
 
-/** γ and λ by a part of the rows. */
+/** Tunes γ and λ on a sample of the rows. */
 async function choose(
   session: Session,
   request: SvmRequest,
@@ -144,7 +144,7 @@ async function choose(
       await likenessOf(session, others, turned),
     ];
     for (const share of shares) {
-      // As much penalty for each row as all of them will have.
+      // Scale λ so that n λ is the same as in the training on all rows.
       const penalty = (share * lambda * all.rows) / own.rows;
       const plain = { ...options, lambda: penalty, calibrationFolds: 0 };
       const learnt = await train(session, {
@@ -162,7 +162,7 @@ async function choose(
   return chosen;
 }
 
-/** Weights of likenesses, from those of φ: β = L⁻ᵀ w. */
+/** Converts the weights w of the whitened features φ to weights of the likenesses: β = L⁻ᵀ w. */
 function turnBack(
   session: Session,
   { count, inverse }: Turned,
@@ -192,7 +192,7 @@ function turnBack(
   return at;
 }
 
-/** Trains a machine with a kernel; `train` and `score` belong to a linear machine. */
+/** Trains a machine with a kernel; `train` and `score` are the functions of the linear machine. */
 export async function trainKernel(
   session: Session,
   request: SvmRequest,
@@ -229,7 +229,7 @@ export async function trainKernel(
 }
 
 /**
- * Calls `use` with the linear part of the machine and the likenesses of some rows at a time. `use` must return a copy.
+ * Calls `use` with the linear part of the machine and the likenesses of each batch of rows. `use` must return a copy.
  */
 export async function onLikeness<T>(
   session: Session,

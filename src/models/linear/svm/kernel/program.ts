@@ -1,4 +1,4 @@
-// Rows as their likeness to some points of the training data: formulas in assembly/margin/likeness.ts.
+// Turns rows into RBF similarities ("likenesses") to the landmark points. Formulas: assembly/margin/likeness.ts.
 //
 //   turnPoints     K of the points, and L⁻¹                        once, one thread
 //   likenessRows   rows ─▶ k(x, l), or with L⁻¹ φ(x)               every row
@@ -18,10 +18,10 @@ export type Points = Scaling & {
   readonly gamma: number;
 };
 
-/** f32 of a row of likenesses. */
+/** Stride of a row of likenesses, in f32 values. */
 export const strideFor = (count: number): number => align(count, 4);
 
-/** Added to K: points that are all but equal would make L⁻¹ huge. */
+/** Added to the diagonal of K: nearly equal points would make L⁻¹ huge. */
 const slack = 1e-4;
 
 export const turnPoints = defineProgram<Points, PartitionWork, null>({
@@ -74,10 +74,10 @@ export const turnPoints = defineProgram<Points, PartitionWork, null>({
 });
 
 type RowsOptions = Points & {
-  /** Places that `turnPoints` has left. */
+  /** Addresses of the outputs of `turnPoints`. */
   readonly norms: number;
   readonly panels: number;
-  /** Panels of L⁻¹; 0: rows stay likenesses. */
+  /** Address of the packed panels of L⁻¹; 0 to return the plain likenesses. */
   readonly turned: number;
 };
 type Rooms = Readonly<Record<'work' | 'rows' | 'near' | 'product', number>> & {

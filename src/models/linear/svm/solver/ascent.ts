@@ -1,8 +1,8 @@
 // The workers' side of the ascent: passes over the list of a unit's rows.
 //
-//   in memory   groups of the list in a new order each pass
-//   in a file   some blocks at a time, drawn anew each pass, and by turns a group of each: the list has the rows of a
-//               block one behind the other. Rows that are always visited together would need many more passes
+//   in memory   the list is visited in groups, in a new order each pass
+//   in a file   a few blocks at a time, drawn anew each pass, and their groups interleaved: always visiting the same
+//               rows together would need many more passes. The list keeps each block's rows contiguous
 import { createPrng } from '../../../../base/prng.ts';
 import { rangeOf, type Range } from '../../../../base/ranges.ts';
 import { drawOrder } from '../../../orders.ts';
@@ -12,7 +12,7 @@ import { blockRows, cell, insideMax, lineBytes, partOf, startsOf, weightsOf } fr
 import type { Of, Push, Unit } from './worker.ts';
 import { call } from '../../../call.ts';
 
-/** The lane's own weights: those of the problem if it has one lane, else a copy. */
+/** Address of the lane's weights: a copy, or the problem's weights themselves if there is only one lane. */
 function laneWeights(ctx: Push, { shape, unit, problem }: Unit): number {
   const shared = weightsOf(ctx, shape, problem);
   if (ctx.partitions === 1) return shared;
@@ -34,7 +34,7 @@ function turnPage(ctx: Push, own: Unit): void {
   if (own.shape.data.spill !== undefined) findBlocks(ctx, own);
 }
 
-/** Puts the rows of a block one behind the other, as a pass over a file needs them. */
+/** Sorts the list, so that each block's rows are contiguous. A pass over a file needs that. */
 export function sortList(ctx: Push, { at, line }: Unit): void {
   const list = at('list', 4) / 4;
   ctx.arena.i32.subarray(list, list + ctx.arena.f64[line / 8 + cell.kept]!).sort();
@@ -61,7 +61,7 @@ function findBlocks(ctx: Push, own: Unit): void {
   i32[starts + count] = size;
 }
 
-/** Rows that lie together and are fetched together, fewer for a short list: see assembly/margin/order.ts. */
+/** Number of adjacent rows that are fetched as a group, fewer for a short list: see assembly/margin/order.ts. */
 const groupOf = (size: number): number => Math.max(1, Math.min(32, size >> 6));
 
 export function ascend(ctx: Push, own: Unit, phase: Of<'ascend'>): void {
@@ -72,7 +72,7 @@ export function ascend(ctx: Push, own: Unit, phase: Of<'ascend'>): void {
     goOn(ctx, own, phase, w);
     return;
   }
-  // A lane alone need not be merged with others: it continues until a measurement pays, or the phase is long enough.
+  // A single lane needs no merging, so it runs passes until the gap is worth measuring or the phase's budget is spent.
   const of = (index: number) => ctx.arena.f64[line / 8 + index]!;
   let entries = 0;
   do {
@@ -136,15 +136,15 @@ function visitBlocks(ctx: Push, own: Unit, phase: Of<'ascend'>, w: number): void
   }
 }
 
-/** Passes in the stored order of rows. With few columns rows depend on each other, so the order must vary. Measured. */
+/** Passes before rows are shuffled within groups (measured). With few columns rows correlate: shuffle at once. */
 const orderly = 24;
 
-/** Blocks of a file that lie in memory at once. */
+/** Number of a file's blocks that are in memory at once. */
 export const blocksTogether = 16;
 
 type Listed = Readonly<Record<'w' | 'list' | 'directory' | 'size', number>>;
 
-/** A list of rows that lie in memory, in groups: they are visited in an order of this pass. */
+/** Splits a list of in-memory rows into groups. `visit` ascends over a range of groups, in this pass's random order. */
 function openGroups(ctx: Push, own: Unit, of: Of<'ascend'>, { w, list, directory, size }: Listed) {
   const { arena, options, state } = ctx;
   const { line, shape, problem } = own;

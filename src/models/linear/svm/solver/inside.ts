@@ -1,5 +1,5 @@
-// The workers' side of steps by second moments: the sums over the rows of a unit. The formulas stand above the kernels in
-// assembly/margin: newton.ts for squared losses, interior.ts for others, together.ts for a margin of all classes.
+// The workers' side of Newton and interior-point steps: the sums over the rows of a unit. The formulas are in
+// assembly/margin: newton.ts for squared losses, interior.ts for the others, together.ts for Crammer–Singer.
 import { storageCode } from '../../../rows.ts';
 import { call } from '../../../call.ts';
 import { cell, gramBytes, partOf, scoreBytes, sideBytesOf, type Inside } from './layout.ts';

@@ -1,14 +1,13 @@
-// Intercepts that are not penalized, in an ascent that treats them as a feature of value B.
+// Keeps the intercept b unpenalized, although the ascent treats it as the weight of a constant feature of value B.
 //
 //   in a pass    b moves with the duals: by B² Σ Δβ
-//   after it     b ← b + B² Σ β: the ridge of B pulls towards a place that moves, until Σ β = 0 (method of
-//                multipliers)
+//   after it     b ← b + B² Σ β: the centre of b's penalty moves until Σ β = 0 (method of multipliers)
 import type { ScheduleContext } from '../../../../program/program.ts';
 import { motionBytes, weightsOf, type Shape } from './layout.ts';
 
 type Buffers = Pick<ScheduleContext<unknown, unknown>, 'arena' | 'buffer' | 'share'>;
 
-/** Places of a problem's intercepts, where they began the pass, and their pull B² Σ β, in f64. */
+/** f64 indices of a problem's intercepts, of their values at the start of the pass, and of their pull B² Σ β. */
 function placesOf(ctx: Buffers, shape: Shape, problem: number) {
   const { cells, length } = shape;
   const begun = (ctx.buffer('motion') + problem * motionBytes(cells)) / 8;
@@ -22,7 +21,7 @@ function placesOf(ctx: Buffers, shape: Shape, problem: number) {
 export const shareMotion = (ctx: Buffers, { cells }: Shape, problem: number) =>
   ctx.share('motion', problem * motionBytes(cells), motionBytes(cells));
 
-/** Intercepts without a pull: the sum of their duals is 0, or there are none. */
+/** Resets the intercepts' pull to 0. Called when the duals sum to 0, or at the start. */
 export function rest(ctx: Buffers, shape: Shape, problem: number): void {
   const { f64 } = ctx.arena;
   const { intercepts, begun, pulls } = placesOf(ctx, shape, problem);
@@ -31,7 +30,7 @@ export function rest(ctx: Buffers, shape: Shape, problem: number): void {
   shareMotion(ctx, shape, problem);
 }
 
-/** Moves intercepts on after a pass. */
+/** Applies the multiplier update to the intercepts after a pass. */
 export function moveOn(ctx: Buffers, shape: Shape, problem: number): void {
   const { f64 } = ctx.arena;
   const { intercepts, begun, pulls } = placesOf(ctx, shape, problem);

@@ -1,9 +1,9 @@
-// The interior point method, the scheduler's side: where columns are few and differ in scale, a dozen of its
-// steps are worth more than thousands of passes of the ascent, which goes on from the duals that it finds.
+// The interior point method (predictor–corrector), the scheduler's side. With few columns of different scales, a dozen
+// of its steps do more than thousands of passes of the ascent. The ascent then continues from the duals it found.
 //
-//   system     second moments of the rows, weighed by how close they are to their margin, and their factors
-//   foretell   the step that would end at once: how far it leads says how far μ may fall
-//   step       the one that is taken, as far along as no value gets below 0
+//   system     the Gram matrix, with rows weighted by how close they are to their margin, and its Cholesky factor
+//   foretell   the predictor step, which aims at μ = 0: how far it gets decides how much μ is lowered
+//   step       the corrector step, which is taken as far as all variables stay positive
 import {
   cell,
   gramBytes,
@@ -21,12 +21,12 @@ import { everyUnit, penaltyFactor, type Problem } from './problem.ts';
 const stepsMax = 60;
 /** Share of the distance to 0 that a step may go. */
 const short = 0.995;
-/** Slacks of the first point, as a multiple of the error that has the mean loss. Measured. */
+/** Initial slack, as a multiple of the mean loss per row. Measured. */
 const far = 3;
 /** Rounding error of f64 in a sum of squares. */
 const slack = 1e-13;
 
-/** A problem on its way, by number. */
+/** State of the interior point method for the problem with index `number`. */
 export type Path = {
   readonly number: number;
   isLive: boolean;
@@ -60,7 +60,7 @@ const gramOf = (ctx: Scheduler, number: number) =>
 export const rightOf = (ctx: Scheduler, number: number) =>
   partOf(ctx, shapeOf(ctx), number * ctx.partitions);
 
-/** The system of a margin for all classes. */
+/** Builds and factorizes the Crammer–Singer system. */
 function factorizeTogether(ctx: Scheduler, l2: number): boolean {
   const { kernels, options } = ctx;
   const { d, K, cells, length } = shapeOf(ctx);
@@ -70,7 +70,7 @@ function factorizeTogether(ctx: Scheduler, l2: number): boolean {
   return kernels.cholesky(length, A) === 0;
 }
 
-/** Adds up the right side of a problem's system. */
+/** Adds up the right-hand side of a problem's system. */
 export function sumRight(ctx: Scheduler, { number }: Numbered): void {
   const { kernels, partitions } = ctx;
   const shape = shapeOf(ctx);
@@ -95,7 +95,7 @@ export function factorize(ctx: Scheduler, { number }: Numbered): boolean {
     f64[diagonal]! += slack * f64[diagonal]! + (j < d ? l2 : 0);
   }
   const last = G / 8 + d * length;
-  // Without an intercept, or without a row that counts, the last unknown is separate.
+  // Without an intercept, or without a row that counts, decouple the last unknown.
   if (!options.intercept || f64[last + d] === 0) {
     f64.fill(0, last, last + d);
     f64[last + d] = 1;
@@ -103,7 +103,7 @@ export function factorize(ctx: Scheduler, { number }: Numbered): boolean {
   return kernels.cholesky(length, G) === 0;
 }
 
-/** The solution of a right side, to where the workers read it. */
+/** Solves the factorized system, and shares the solution with the workers in `point`. */
 export function solve(ctx: Scheduler, { number }: Numbered): void {
   const { kernels, arena, options } = ctx;
   const { length, bytes, cells, K, together } = shapeOf(ctx);
@@ -121,7 +121,7 @@ export function solve(ctx: Scheduler, { number }: Numbered): void {
   ctx.share('point', number * bytes, bytes);
 }
 
-/** A problem's weights, to where the workers read them. */
+/** Shares a problem's weights with the workers, in `point`. */
 export function showWeights(ctx: Scheduler, { number }: Numbered): void {
   const shape = shapeOf(ctx);
   const { bytes } = shape;
@@ -130,7 +130,7 @@ export function showWeights(ctx: Scheduler, { number }: Numbered): void {
   ctx.share('point', number * bytes, bytes);
 }
 
-/** Largest step length, and the mean product there. */
+/** The longest feasible step, and the mean complementarity product before and after it. */
 function reachOf(ctx: Scheduler, { number }: Path) {
   const { partitions, arena } = ctx;
   const of = (index: number) => sumCell(ctx, number, cell.loss + index);
@@ -144,7 +144,7 @@ function reachOf(ctx: Scheduler, { number }: Path) {
   return { step, sum, mean: of(1) / of(4), meanThere: sum / of(4) };
 }
 
-/** Chooses the target of the second step: the further the first one leads, the lower. */
+/** Chooses μ for the corrector step: the more progress the predictor makes, the lower μ. */
 function aim(ctx: Scheduler, path: Path): void {
   const { kernels, partitions } = ctx;
   const { length, bytes } = shapeOf(ctx);
@@ -158,7 +158,7 @@ function aim(ctx: Scheduler, path: Path): void {
   kernels.f64_axpy(length, path.mu, besides + bytes, r);
 }
 
-/** Takes the second step; returns whether the end is close. */
+/** Takes the corrector step; returns true if the problem has converged. */
 function advance(ctx: Scheduler, path: Path): boolean {
   const { kernels, options } = ctx;
   const { number } = path;
@@ -173,7 +173,7 @@ function advance(ctx: Scheduler, path: Path): boolean {
   return sum <= 0.1 * options.tolerance * value && path.off <= 1e-6;
 }
 
-/** Takes problems inside. */
+/** Starts the interior point method on these problems. */
 export function* enter(ctx: Scheduler, problems: readonly Problem[]): Phases<readonly Path[]> {
   const { n } = shapeOf(ctx);
   for (const problem of problems) showWeights(ctx, problem);
@@ -184,7 +184,7 @@ export function* enter(ctx: Scheduler, problems: readonly Problem[]): Phases<rea
   return problems.map(({ number }) => ({ number, isLive: true, mu: 0, step: 0, off: 1 }));
 }
 
-/** Takes a step towards the end. `steps`: those before it. */
+/** Takes one predictor–corrector step. `steps`: the number of steps so far. */
 export function* goOn(ctx: Scheduler, paths: readonly Path[], steps: number): Phases<void> {
   const isLast = steps + 1 === stepsMax || ctx.ending;
   let live = paths.filter((path) => path.isLive);
@@ -205,7 +205,7 @@ export function* goOn(ctx: Scheduler, paths: readonly Path[], steps: number): Ph
   for (const path of live) path.isLive = !advance(ctx, path) && !isLast;
 }
 
-/** Duals at the end of the interior point method, and the weights that belong to them. */
+/** Ends the interior point method: stores its duals, and recomputes the weights from them. */
 export function* leave(ctx: Scheduler, paths: readonly Path[]): Phases<void> {
   const { kernels, arena, partitions } = ctx;
   const shape = shapeOf(ctx);

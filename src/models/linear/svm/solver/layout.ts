@@ -1,7 +1,7 @@
 // Shapes and shared buffers of the solver of models with a margin.
 //
-//   problem   what has weights of its own: one of two classes, of numbers, and where all classes share a margin;
-//             else each class against the rest
+//   problem   one optimization with its own weights. Two classes, regression and Crammer–Singer have a single
+//             problem; one-vs-rest has one per class
 //   unit      a problem's share of a partition: its lane, numbered problem · partitions + partition
 import type { Samples } from '../../../../data/dataset.ts';
 import { directoryBytes } from '../../../../data/rows/blocks.ts';
@@ -16,11 +16,11 @@ import type { Stepping } from '../../../phases.ts';
 import { align } from '../../../../memory/address.ts';
 
 export type MarginOptions = {
-  /** numbers; classes against the rest; all classes together (Crammer and Singer). */
+  /** numbers: regression; rest: one-vs-rest; together: Crammer–Singer. */
   readonly task: 'numbers' | 'rest' | 'together';
   readonly lambda: number;
   readonly squared: boolean;
-  /** For numbers: errors up to `epsilon` cost nothing. */
+  /** For regression: errors up to `epsilon` cost nothing. */
   readonly epsilon: number;
   readonly intercept: boolean;
   readonly classWeights: ClassWeights;
@@ -35,7 +35,7 @@ export type MarginOptions = {
 
 /** A call of assembly/margin/interior.ts or newton.ts for a problem. */
 export type Inside =
-  /** `first` 1: of the first point, which is a step from scores of 0. */
+  /** `first` is 1 for the initial point, which is scored as a step from scores of 0. */
   | { readonly part: 'score'; readonly first: number }
   | { readonly part: 'descend' | 'line'; readonly step: number }
   | { readonly part: 'begin'; readonly delta: number }
@@ -43,14 +43,14 @@ export type Inside =
   | { readonly part: 'foretell' | 'product' | 'diagonal' }
   | { readonly part: 'step'; readonly mu: number };
 
-/** Requests of the scheduler to the workers; `units`: those that they concern. */
+/** The scheduler's requests to the workers. `Work` adds the units to run them on. */
 export type Phase =
   | { readonly kind: 'open' | 'weigh' | 'begin' | 'sort' }
   | {
       readonly kind: 'ascend';
       readonly round: number;
       readonly rounds: number;
-      /** For a problem with one lane: the passes that it may have in all, and the entries that end a phase. */
+      /** Limits for a problem with one lane: its total number of passes, and the entries visited in one phase. */
       readonly passes: number;
       readonly entries: number;
       /** 1/l2, B² and σ′ of assembly/margin/ascent.ts. */
@@ -98,7 +98,7 @@ export const results = resultsIn('results', ['objective', 'gap', 'passes', 'wron
 /** With fewer rows for each column the ascent of the dual is faster. */
 const rowsEach = 8;
 
-/** Squared losses of many columns, most of them not 0: Newton's method by products with vectors. */
+/** True for a squared loss on tall dense data with many columns: Newton's method then uses Hessian-vector products. */
 function takesProducts({ data, options }: Setup<MarginOptions>): boolean {
   const { rows, columns, storage } = data as Samples;
   const isTall = columns > insideMax.columns && rows >= rowsEach * columns;
@@ -111,7 +111,7 @@ export function shapeOf(setup: Setup<MarginOptions>) {
   const { rows: n, columns: d } = samples;
   const K = options.task === 'numbers' ? 1 : samples.classes.length;
   const together = options.task === 'together';
-  /** f64 of a row of weights, and of a row's duals. */
+  /** Number of f64 values per feature in the weights, and per row in the duals. */
   const cells = together ? align(K, 2) : 1;
   const problems = together || K === 2 ? 1 : K;
   return {
@@ -125,7 +125,7 @@ export function shapeOf(setup: Setup<MarginOptions>) {
     partitions,
     /** Mean number of entries in a row. */
     entries: samples.storage === 'csr' ? samples.nonzeros / Math.max(1, n) : d,
-    /** Length of a problem's weights, the intercept's last. */
+    /** Length of a problem's weight vector; the intercept comes last. */
     length: (d + 1) * cells,
     bytes: (d + 1) * cells * 8,
     products: takesProducts(setup),
@@ -138,29 +138,29 @@ export function shapeOf(setup: Setup<MarginOptions>) {
 export type Shape = ReturnType<typeof shapeOf>;
 
 /**
- * Limits of second moments: columns, with a margin for all classes the weights of all, and the bytes that they may
- * take.
+ * Limits for the methods that use a Gram matrix: the number of columns, the number of weights for Crammer–Singer, and
+ * the memory in bytes.
  */
 export const insideMax = { columns: 512, weights: 1024, bytes: 1 << 29 } as const;
 
-/** Bytes of a row that an interior point method keeps for each problem. */
+/** Bytes that the interior point method keeps per row and problem. */
 const sideBytes = { rest: 24, numbers: 48, together: 8 } as const;
 export function sideBytesOf(setup: Setup<MarginOptions>): number {
   const { squared, task } = setup.options;
-  // Products need a curvature.
+  // Hessian-vector products need each row's curvature.
   return squared ? (shapeOf(setup).products ? 8 : 0) : sideBytes[task];
 }
-/** Bytes of the scores of a row in a problem, with their changes by the two steps. */
+/** Bytes per row and problem for the scores, and for their changes in the predictor and corrector steps. */
 export const scoreBytes = ({ cells }: Pick<Shape, 'cells'>): number => 3 * cells * 8;
-/** Second moments of the columns; with a margin for all classes, for each pair of them. */
+/** Bytes of the Gram matrix. Crammer–Singer has one for each pair of classes. */
 export function gramBytes({ d, K, together, products }: Shape): number {
   return products ? 0 : (together ? (K * (K + 1)) / 2 : 1) * (d + 1) ** 2 * 8;
 }
-/** Bytes of the matrix for all classes together, which is made of these moments. */
+/** Bytes of the Crammer–Singer system, which is assembled from those Gram matrices. */
 const systemBytes = ({ length, together }: Pick<Shape, 'length' | 'together'>): number =>
   together ? length ** 2 * 8 : 0;
 
-/** Few columns, or squared losses: steps may go by their second moments (newton.ts, interior.ts). */
+/** True if a second-order method (newton.ts, interior.ts) fits the problem. The code calls these methods "inside". */
 export function canGoInside(setup: Setup<MarginOptions>): boolean {
   const shape = shapeOf(setup);
   const { n, d, problems, partitions, together, length, products } = shape;
@@ -171,7 +171,7 @@ export function canGoInside(setup: Setup<MarginOptions>): boolean {
   return problems * (rows + grams) <= insideMax.bytes;
 }
 
-/** Vectors of a problem that the scheduler alone uses, for directions by products. */
+/** Vectors of a problem that the scheduler alone uses, for conjugate gradients. */
 const vectors = ['right', 'residual', 'solved', 'search', 'diagonal', 'means', 'found'] as const;
 export type Vectors = Readonly<Record<(typeof vectors)[number], number>>;
 export function vectorsOf(ctx: Buffers, { bytes }: Shape, problem: number): Vectors {
@@ -208,7 +208,7 @@ export function marginBuffers(setup: Setup<MarginOptions>): readonly BufferSpec[
     { name: 'grams', bytes: inside * units * gramBytes(shape) },
     { name: 'system', bytes: inside * systemBytes(shape) },
     { name: 'gradients', bytes: shape.products ? problems * vectors.length * bytes : 0 },
-    // Additional cells of right sides, also for each μ; the scheduler has the factors' own right side.
+    // Two vectors that the corrector adds to the predictor's right-hand side: one as it is, one times μ.
     { name: 'besides', bytes: inside * units * 2 * bytes },
     { name: 'out', bytes: (d + 1) * width * 4 },
     { name: 'results', bytes: results.rowBytes },
@@ -224,17 +224,17 @@ const chunkEntries = 1 << 17;
 export const chunkRows = ({ cells, entries }: Shape): number =>
   Math.max(1, Math.floor(chunkEntries / (cells * (entries + 8))));
 
-/** Rows of a block, where they are in a file. */
+/** Rows per block, if the rows are in a file. */
 export const blockRows = (shape: Shape): number => leasedRows(shape.data, chunkRows(shape));
 
-/** Bytes of the places where blocks begin on the list of a problem: a partition has one more than blocks. */
+/** Bytes for the positions at which blocks start in a problem's list. Each partition needs one more for the end. */
 function startsBytes(shape: Shape): number {
   const { n, data, partitions } = shape;
   if (data.spill === undefined) return 0;
   return (Math.ceil(n / blockRows(shape)) + 2 * partitions) * 4;
 }
 
-/** The places where the blocks of a unit begin on its list, i32, and the end of the last one. */
+/** Address of the i32 positions at which a unit's blocks start in its list, followed by the end of the last. */
 export function startsOf(
   { buffer }: Buffers,
   shape: Shape,
@@ -244,7 +244,7 @@ export function startsOf(
   return buffer('starts') + problem * startsBytes(shape) + before * 4;
 }
 
-/** Kept buffers with a place for each row. */
+/** The per-row buffers that are kept between passes. */
 export const keptOfRows = (inside: boolean): readonly string[] => [
   'list',
   'duals',
@@ -252,7 +252,7 @@ export const keptOfRows = (inside: boolean): readonly string[] => [
   ...(inside ? ['sides', 'scores'] : []),
 ];
 
-/** Buffers that one pass leaves to the next. `inside`: in the middle of steps by second moments. */
+/** Buffers that one pass leaves to the next. `inside`: a second-order method is in progress. */
 export function keptParts(setup: Setup<MarginOptions>, inside: boolean): Parts {
   const kept = ['lines', 'motion', 'vector', 'out', ...keptOfRows(inside)];
   const buffers = marginBuffers(setup).filter(({ name }) => kept.includes(name));
@@ -262,7 +262,7 @@ export function keptParts(setup: Setup<MarginOptions>, inside: boolean): Parts {
 /** Bytes that intercepts.ts keeps for a problem. */
 export const motionBytes = (cells: number): number => 2 * cells * 8;
 
-/** f32 of a row of `held`: a row of dense samples. */
+/** Row stride of `held`, in f32 values: the same as for dense samples. */
 export const heldStride = (width: number): number => align(width, 4);
 
 type Buffers = Pick<Context<unknown>, 'buffer'>;

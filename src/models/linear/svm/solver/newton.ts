@@ -1,10 +1,10 @@
 // Newton's method for squared losses, the scheduler's side: half a dozen steps end at the optimum. The formulas stand
 // above the kernels in assembly/margin/newton.ts.
 //
-//   descend   the rows whose error counts: their second moments and duals; the gradient says how far the end is.
-//             Where columns are many, products with the moments find the step: products.ts
+//   descend   Gram matrix and duals of the rows with a nonzero loss; the gradient gives the gap.
+//             With many columns, conjugate gradients find the step instead: products.ts
 //   score     how the step changes the scores
-//   line      slopes along the step, until it ends close to the lowest place
+//   line      line search: slopes along the step, until it ends close to the minimum
 import { cell, shapeOf, sumCell, weightsOf, type Phases, type Scheduler } from './layout.ts';
 import {
   call,
@@ -20,15 +20,15 @@ import { solveByProducts } from './products.ts';
 
 const stepsMax = 100;
 const lineStepsMax = 30;
-/** Share of a step's first slope that may remain at its end. */
+/** The line search ends when the slope has fallen to this fraction of the initial slope. */
 const flat = 0.1;
 /** Share of the allowed gap that the gradient may leave: the rest is for weights rounded to f32. */
 const exact = 0.01;
 
-/** A problem in progress, by number, and the length of its last step. */
+/** State of Newton's method for the problem with index `number`. `step`: the length of its last step. */
 export type Path = { readonly number: number; isLive: boolean; step: number };
 
-/** Its place along a step. */
+/** State of a line search: the step length lies between `low` and `high`. */
 type Search = Path & {
   low: number;
   high: number;
@@ -36,7 +36,7 @@ type Search = Path & {
   slope: number;
 };
 
-/** True if duals and weights belong together but for a gap that is small enough. */
+/** True if the duality gap, computed from the gradient, is small enough. */
 function isAtEnd(ctx: Scheduler, { number }: Numbered): boolean {
   const { arena, kernels, options } = ctx;
   const shape = shapeOf(ctx);
@@ -70,7 +70,7 @@ function isFlat(ctx: Scheduler, path: Search): boolean {
   return false;
 }
 
-/** A path at the beginning of its next step. */
+/** Starts the line search for a path's next step. */
 function searchFrom(ctx: Scheduler, path: Path): Search {
   const { number } = path;
   const { length, bytes } = shapeOf(ctx);
@@ -79,7 +79,7 @@ function searchFrom(ctx: Scheduler, path: Path): Search {
   return { ...path, step: 1, low: 0, high: Infinity, slope };
 }
 
-/** Extends the steps of paths as far as the objective falls. */
+/** Solves for each path's Newton direction, and moves along it with a line search. */
 function* goAlong(ctx: Scheduler, paths: readonly Path[]): Phases<void> {
   const shape = shapeOf(ctx);
   if (shape.products) yield* solveByProducts(ctx, paths);
@@ -99,7 +99,7 @@ function* goAlong(ctx: Scheduler, paths: readonly Path[]): Phases<void> {
   });
 }
 
-/** Begins at the weights of problems. */
+/** Starts Newton's method at the problems' current weights. */
 export function* beginDescent(
   ctx: Scheduler,
   problems: readonly Problem[],
@@ -110,8 +110,8 @@ export function* beginDescent(
 }
 
 /**
- * Shows the weights of ended paths, which are better than those that belong to their duals, and goes on with these: the
- * gradient that is left is the difference.
+ * Ends Newton's method. Its weights are the better ones, so they are shared for measuring. The ascent then continues
+ * with the weights of the duals, which differ from them by the remaining gradient / l2.
  */
 export function takeDuals(ctx: Scheduler, paths: readonly Numbered[]): void {
   const shape = shapeOf(ctx);
@@ -122,7 +122,7 @@ export function takeDuals(ctx: Scheduler, paths: readonly Numbered[]): void {
   }
 }
 
-/** Takes a step. `steps`: those before it. */
+/** Takes one Newton step. `steps`: the number of steps so far. */
 export function* descend(ctx: Scheduler, paths: readonly Path[], steps: number): Phases<void> {
   const live = paths.filter((path) => path.isLive);
   yield* call(ctx, live, ({ step }) => ({ part: 'descend', step }));

@@ -2,7 +2,7 @@
 import { cell, shapeOf, sumCell, type Scheduler } from './layout.ts';
 import { passesOf, type Problem } from './problem.ts';
 
-/** Steps of the interior point method, and times in ns: of an entry, a row and a product of two entries. Measured. */
+/** Measured cost model: the number of interior-point steps, and ns per row, per entry and per product of entries. */
 const costs = {
   steps: 17,
   row: 30,
@@ -13,8 +13,8 @@ const costs = {
 } as const;
 
 /**
- * Passes over all rows after which Newton's method takes over where columns are many. Where classes can be told
- * apart, lists shrink and the ascent ends before; else it would go on for long.
+ * With many columns, Newton's method takes over after the work of this many full passes. If the classes are separable,
+ * the lists shrink and the ascent ends sooner; otherwise it would run for a long time.
  */
 const wholePasses = 100;
 
@@ -30,7 +30,7 @@ export function patience(ctx: Scheduler): number {
   return (costs.steps * step) / visit;
 }
 
-/** Passes that are left to the interior point method, and to the ascent after it, unless that is more than half of all. */
+/** Passes reserved for the interior point method and the ascent after it, but never more than half of all. */
 const passesAfter = 100;
 
 /** Passes of the ascent before the interior point method begins. */

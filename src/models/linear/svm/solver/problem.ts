@@ -1,9 +1,8 @@
-// The problems of a model with a margin, the scheduler's side: their weights, and the largest distance of their
-// objective from the optimum.
+// The problems of a model with a margin, the scheduler's side: their weights and their duality gaps.
 //
 //   primal   Σ φ(y − z) + l2/2 ‖w‖² at the weights as they are saved, in f32
-//   dual     Σ (βy − ε|β| − Dβ²/2) − ‖Σ βx‖²/2 l2, with Σ β = 0 where there is an intercept: the duals of the
-//            sign that has too much are scaled down
+//   dual     Σ (βy − ε|β| − Dβ²/2) − ‖Σ βx‖²/2 l2, with Σ β = 0 if there is an intercept: to get there, the
+//            positive or the negative duals, whichever weigh more, are scaled down
 import { balance, ranges } from '../../../../schedule/rotation.ts';
 import {
   cell,
@@ -21,11 +20,11 @@ import {
 
 export type Problem = {
   readonly number: number;
-  /** The least primal and the largest dual value so far, and the number of wrong rows at the first. */
+  /** The best primal and dual values so far, and the number of misclassified rows at the best primal. */
   primal: number;
   dual: number;
   wrong: number;
-  /** The next measure is worth it from this pass on, or when passes find no more than `enough` of the gap. */
+  /** The gap is measured again at pass `nextPass`, or once a pass's estimate of it is at most `enough`. */
   nextPass: number;
   enough: number;
 };
@@ -71,7 +70,7 @@ export const metBy = (ctx: Scheduler, { number }: Problem): number =>
 export const passesOf = (ctx: Scheduler, { number }: Problem): number =>
   ctx.arena.f64[lineOf(ctx, number * ctx.partitions) / 8 + cell.passes]!;
 
-/** For duals that need not balance, or a shared margin: the error times the largest intercept that could exploit it. */
+/** The dual value without rescaling. Crammer–Singer subtracts the duals' imbalance times the largest intercept. */
 function freeDual(ctx: Scheduler, { number }: Problem, squares: number): number {
   const { arena, options, partitions } = ctx;
   const { together, cells, K, length } = shapeOf(ctx);
@@ -114,7 +113,7 @@ function balancedDual(ctx: Scheduler, problem: Problem, side: number): number {
   return value(other, 1) + value(own, share) - squares / 2;
 }
 
-/** Shows a problem's weights as they are saved. */
+/** Shares a problem's weights with the workers, rounded to f32 as they will be saved. */
 export function showRounded(ctx: Scheduler, number: number): void {
   const shape = shapeOf(ctx);
   const { length, bytes } = shape;
@@ -126,9 +125,9 @@ export function showRounded(ctx: Scheduler, number: number): void {
 /**
  * Measures problems, and keeps the weights that are the best so far.
  *
- *   of duals   the weights of the problems, which belong to the duals and so give a dual value, too
- *   others     the weights of the problems, which do not
- *   shown      weights that were shown before; those of the problems give the dual value
+ *   of duals   the problems' weights match the duals, so they give both the primal and the dual value
+ *   others     the problems' weights do not match the duals, so they give only the primal value
+ *   shown      the weights already in `point` give the primal value, the problems' weights the dual value
  */
 export function* measure(
   ctx: Scheduler,
@@ -165,16 +164,16 @@ export function* measure(
 }
 
 /**
- * The gap that a problem may end with: half by its own objective, half by the mean of all. So their sum is within
- * the tolerance, and problems of rare classes, whose objective is small, are not solved more exactly than it
- * demands.
+ * The gap at which a problem may end: tolerance × the average of its own objective and the mean objective. The gaps
+ * then sum to within the tolerance, and problems of rare classes, whose objective is small, are not solved more
+ * exactly than needed.
  */
 export function allowedGap(problems: readonly Problem[], tolerance: number) {
   const mean = problems.reduce((sum, { primal }) => sum + primal, 0) / problems.length;
   return ({ primal }: Problem): number => (tolerance * (primal + mean)) / 2;
 }
 
-/** Writes down the results: the weights and their objective. */
+/** Stores and shares the results: the weights and their objective. */
 export function conclude(ctx: Scheduler, problems: readonly Problem[], passes: number): void {
   const { n, d, width } = shapeOf(ctx);
   const sum = (name: 'primal' | 'dual' | 'wrong') =>

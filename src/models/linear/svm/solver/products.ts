@@ -1,21 +1,21 @@
-// Steps of Newton's method where columns are many: conjugate gradients, which need the second moments only in products
-// with vectors, preconditioned as in assembly/logistic/centre.ts. Problems take their products in the same phases.
+// Newton directions for many columns: conjugate gradients, which need only Hessian-vector products, preconditioned as
+// in assembly/logistic/centre.ts. All problems compute their products in the same phases.
 import { shapeOf, vectorsOf, type Phases, type Scheduler, type Vectors } from './layout.ts';
 import { call, rightOf, type Numbered } from './interior.ts';
 import { penaltyFactor } from './problem.ts';
 
 const productsMax = 200;
-/** Part of the gradient that a step may leave, in the preconditioner's terms: the next step has other rows in any case. */
+/** Relative tolerance of the preconditioned residual. It is loose: the active rows change with each step anyway. */
 const left = 0.1;
 
 type Search = Numbered & {
   readonly v: Vectors;
-  /** residual · M⁻¹ residual, and the one that ends the search. */
+  /** residual · M⁻¹ residual, and the value at which the search ends. */
   rho: number;
   least: number;
 };
 
-/** Asks for the products of vectors, which are in `point`; their sums are in rightOf. */
+/** Has the workers compute the Hessian times `point`, or its diagonal. The totals are stored at `rightOf`. */
 function* ask(
   ctx: Scheduler,
   problems: readonly Numbered[],
@@ -49,7 +49,7 @@ function* prepare(ctx: Scheduler, searches: readonly Search[]): Phases<void> {
   for (const { number, v } of searches) {
     const sums = rightOf(ctx, number);
     arena.copy(v.means, sums, bytes);
-    // Without an intercept, or without a row that counts, columns count from 0.
+    // Without an intercept, or without a row that counts, columns are not centred.
     if (options.intercept && f64[v.means / 8 + d]! > 0) {
       kernels.logistic_centre(d, v.means, v.diagonal);
     } else {
@@ -66,7 +66,7 @@ function precondition(ctx: Scheduler, { v }: Search): number {
   return ctx.kernels.f64_dot(length, v.residual, v.solved);
 }
 
-/** Goes along the search of a problem, whose product is there. Returns whether it goes on. */
+/** One conjugate-gradient step, once the problem's product has arrived. Returns false when the search is done. */
 function advance(ctx: Scheduler, search: Search): boolean {
   const { kernels, arena, options } = ctx;
   const { d, length } = shapeOf(ctx);
@@ -84,7 +84,7 @@ function advance(ctx: Scheduler, search: Search): boolean {
   return true;
 }
 
-/** Solves the systems of problems, whose right sides stay as they are, to where the workers read the solutions. */
+/** Solves the problems' systems and shares the solutions in `point`. The right-hand sides are preserved. */
 export function* solveByProducts(ctx: Scheduler, problems: readonly Numbered[]): Phases<void> {
   const { arena, options } = ctx;
   const shape = shapeOf(ctx);

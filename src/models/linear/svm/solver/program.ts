@@ -1,15 +1,16 @@
 // Models with a margin by dual coordinate ascent with shrinking, and a certificate.
 //
-//   ascend   every problem's lanes ascend over the rows on their lists, and meet (../../shared/lanes.ts);
-//            rows that hold by more than the worst violation leave the list. A lane alone has many passes in a phase
-//   measure  where the gap that a pass has met is small enough: all rows, primal and dual value; what
-//            does not hold any more is on the list again
-//   inside   few columns: squared losses by Newton's method at once (newton.ts), others by an interior point
-//            method (interior.ts) when the ascent has taken as long as that would; squared losses of many columns by
-//            Newton's method when the ascent has gone over all rows often (patience.ts)
+//   ascend   every problem's lanes ascend over the rows on their lists, and are merged (../../shared/lanes.ts).
+//            A row leaves the list if it satisfies its condition by more than the worst violation. A single lane
+//            runs many passes in one phase
+//   measure  once a pass's estimate of the gap is small enough: primal and dual value over all rows. Rows that
+//            violate their condition go back on the list
+//   inside   second-order methods. With few columns, squared losses use Newton's method from the start (newton.ts);
+//            other losses switch to an interior point method (interior.ts) once the ascent has taken as long as that
+//            would. With many columns, squared losses switch to Newton's method after many passes (patience.ts)
 //
 // Lanes are the partitions, and sums are taken in their order: the same bits on any number of threads and
-// hosts. A class against the rest is a problem of its own, so threads share out classes.
+// hosts. Each one-vs-rest class is a separate problem, so threads can divide the classes among them.
 import { assert } from '../../../../base/assert.ts';
 import { walkPasses } from '../../../../program/passes.ts';
 import { defineProgram } from '../../../../program/program.ts';
@@ -69,7 +70,7 @@ function writeCosts(ctx: Scheduler, classes: readonly number[]): void {
   ctx.share('classCosts', 0, K * 8);
 }
 
-/** Weights of 0, which belong to duals of 0, and the first intercept. */
+/** Sets the weights to 0, which matches duals of 0, and the intercepts to `first`. */
 function clearWeights(ctx: Scheduler, { number }: Problem, first: number): void {
   const shape = shapeOf(ctx);
   const w = weightsOf(ctx, shape, number) / 8;
@@ -77,7 +78,7 @@ function clearWeights(ctx: Scheduler, { number }: Problem, first: number): void 
   ctx.arena.f64.fill(0, w, intercepts).fill(first, intercepts, intercepts + shape.cells);
 }
 
-/** The weights of a trained model: they stay until better ones are found. */
+/** Loads a warm-start model's weights. They remain the result until better ones are found. */
 function writeGiven(ctx: Scheduler, { number }: Problem, from: FirstWeights): void {
   const { f32, f64 } = ctx.arena;
   const shape = shapeOf(ctx);
@@ -99,14 +100,14 @@ type State = {
   readonly problems: readonly Problem[];
   /** σ′ of the lanes. */
   sigma: number;
-  /** The least gap that passes met. */
+  /** The smallest gap estimate of any pass so far. */
   least: number;
-  /** Steps beside the passes of the ascent. */
+  /** Number of Newton or interior-point steps so far. */
   steps: number;
   wasInside: boolean;
-  /** Lists have the rows of a block of a file one behind the other. */
+  /** True if the lists are sorted, so that the rows of each file block are contiguous. */
   inBlocks?: boolean;
-  /** Problems that are being solved by second moments of the columns: with squared losses, and with others. */
+  /** Problems that Newton's method (squared losses) or the interior point method (others) is working on. */
   descents: readonly Descent[];
   interiors: readonly Interior[];
 };
@@ -124,7 +125,7 @@ function writeEnds(ctx: Scheduler, problems: readonly Problem[]): void {
   }
 }
 
-/** Passes over the lists of problems: one, or as many as fit a phase for lanes that are alone. */
+/** Runs one pass over the problems' lists. With a single lane, runs as many passes as fit into a phase. */
 function* ascend(
   ctx: Scheduler,
   live: readonly Problem[],
@@ -188,14 +189,14 @@ function* measureDue(ctx: Scheduler, live: readonly Problem[], state: State): Ph
   }
 }
 
-/** Solves problems by second moments of their columns. */
+/** Switches these problems to Newton's method or the interior point method. */
 function* goInside(ctx: Scheduler, live: readonly Problem[], state: State): Phases<void> {
   state.wasInside = true;
   if (ctx.options.squared) state.descents = yield* beginDescent(ctx, live);
   else state.interiors = yield* enter(ctx, live);
 }
 
-/** Takes a step by second moments. The ascent continues from the last one. */
+/** Takes a Newton or interior-point step. After the last one, the ascent takes over again. */
 function* stepInside(ctx: Scheduler, state: State): Phases<void> {
   const { descents, interiors, steps, problems } = state;
   if (descents.length > 0) yield* descend(ctx, descents, steps);
@@ -205,7 +206,7 @@ function* stepInside(ctx: Scheduler, state: State): Phases<void> {
   if (paths.some(({ isLive }) => isLive)) return;
   const ended = paths.map(({ number }) => problems[number]!);
   if (interiors.length > 0) {
-    // The duals give the same weights but for rounding, which matters for columns of large numbers.
+    // Measure these weights too: the duals' weights differ by rounding, which matters for columns of large numbers.
     yield* measure(ctx, ended, 'others');
     yield* leave(ctx, interiors);
   } else takeDuals(ctx, descents);
@@ -214,7 +215,7 @@ function* stepInside(ctx: Scheduler, state: State): Phases<void> {
   Object.assign(state, { descents: [], interiors: [] });
 }
 
-/** Starts with duals and weights of 0, and measures those of a trained model. `first`: the first intercept. */
+/** Starts with duals and weights of 0, after measuring a warm-start model if given. `first`: initial intercept. */
 function* begin(ctx: Scheduler, first: number): Phases<State> {
   const { options, partitions } = ctx;
   const shape = shapeOf(ctx);
@@ -237,7 +238,7 @@ function* begin(ctx: Scheduler, first: number): Phases<State> {
   return { problems, sigma, least: Infinity, steps: 0, ...inside };
 }
 
-/** Sorts lists for a file, which is read block by block, once: a run from memory leaves them in another order. */
+/** Sorts the lists once if the rows are in a file. A checkpoint of an in-memory run has them unsorted. */
 function* sortLists(ctx: Scheduler, state: State): Phases<void> {
   const isInFile = shapeOf(ctx).data.spill !== undefined;
   const numbers = state.problems.map(({ number }) => number);
@@ -272,7 +273,7 @@ function* pass(ctx: Scheduler, state: State, boost: number): Phases<boolean> {
   return openProblems(ctx, state).length === 0;
 }
 
-/** Largest number of passes of a problem, and steps. */
+/** The most passes that any problem has had, plus the second-order steps. */
 const passesIn = (ctx: Scheduler, { problems, steps }: State): number =>
   steps + Math.max(...problems.map((problem) => passesOf(ctx, problem)));
 

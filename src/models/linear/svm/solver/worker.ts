@@ -1,4 +1,4 @@
-// The workers' side of models with a margin: each phase over units, a problem's lane each. The formulas
+// The workers' side of models with a margin: each phase for one unit, a lane of a problem. The formulas
 // stand above the kernels in assembly/margin/.
 import { createPrng } from '../../../../base/prng.ts';
 import type { Context, PushContext } from '../../../../program/program.ts';
@@ -34,13 +34,13 @@ export function startMargin(ctx: Context<MarginOptions>): MarginState {
   const { data, cells } = shape;
   const directory = ctx.buffer('directory');
   return {
-    // Scores, duals and places of a row's classes, each followed by its padding.
+    // Three padded arrays over a row's classes: scores, duals and indices.
     work: ctx.arena.allocate(unpackBytes(data, 3 * (cells * 8 + 32))),
     rows: openRowReader(ctx, data, { directory, grain: chunkRows(shape) }),
   };
 }
 
-/** Buffers that have the rows for each problem. */
+/** Per-row buffers that have a separate section for each problem. */
 const ofProblems = ['list', 'duals', 'sides', 'scores'];
 
 export type Unit = {
@@ -52,7 +52,7 @@ export type Unit = {
   readonly first: number;
   readonly last: number;
   readonly line: number;
-  /** Place of this unit's first row in a buffer with so many bytes for each row. */
+  /** Address of this unit's first row in a buffer with `rowBytes` bytes per row. */
   at(name: string, rowBytes: number): number;
 };
 
@@ -75,7 +75,7 @@ function unitOf(ctx: Push, unit: number): Unit {
   };
 }
 
-/** Calls `each` with a millisecond's rows at a time, counted from the unit's first, and their directory. */
+/** Calls `each` for chunks of rows, about a millisecond of work each. `row` is relative to the unit's first. */
 export function chunks(
   ctx: Push,
   { first, last }: Pick<Unit, 'first' | 'last'>,
@@ -129,7 +129,7 @@ function weigh(ctx: Push, own: Unit): void {
   });
 }
 
-/** Duals without weights, and an empty list. */
+/** Sets the duals to the values that give weights of 0, and empties the list. */
 function begin(ctx: Push, own: Unit): void {
   const { kernels, arena, seed } = ctx;
   const { unit, line, first, last, shape } = own;
@@ -211,7 +211,7 @@ const phases = {
   gather: (ctx: Push, own: Unit, { inside }: Of<'gather'>) => shareOwnRows(ctx, own, inside),
 };
 
-/** Shares what a phase leaves of a unit, besides its rows. */
+/** Shares a unit's results of a phase, except the per-row buffers. */
 function shareUnit(ctx: Push, { unit, partition, problem, shape }: Unit, kind: Phase['kind']) {
   const { bytes, cells } = shape;
   ctx.share('lines', unit * lineBytes, lineBytes);
