@@ -15,9 +15,9 @@ export type Case<K extends KernelName = KernelName> = {
   readonly per: string;
   /** Bytes of data for each unit. */
   readonly bytes: number;
-  /** Most bytes of data, for slow kernels. */
+  /** Maximum data size in bytes, for slow kernels. */
   readonly most?: number;
-  /** The kernel copies or fills so little memory in one instruction that this need not be counted. */
+  /** Set if the kernel's bulk copies and fills are so small that they need not be counted. */
   readonly copiesLittle?: true;
   readonly args: (lab: Lab, n: number) => NamedArguments<K> & Extras;
 };

@@ -2,8 +2,8 @@
 //
 //   f32_dot: { per: 'element', bytes: 8, args: (lab, n) => ({ n, x: lab.floats(n), y: lab.floats(n) }) }
 //
-// is all that a new case needs: the unit of a step, its bytes of data, and the arguments for n steps. The cost of a
-// step is counted: see count-work.ts.
+// is all that a new case needs: the unit of a step, its bytes of data, and the arguments for n steps. The work per
+// step is counted automatically: see count-work.ts.
 import type { KernelName } from '../memory/signatures.ts';
 import type { Case } from './case.ts';
 import { classes } from './cases/classes.ts';

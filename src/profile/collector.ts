@@ -19,7 +19,7 @@ import { timeColumns } from './times.ts';
 declare const PERPETUUM_VERSION: string;
 
 type CollectorOptions = {
-  /** The directory as the user named it, for the files. */
+  /** The output directory, as the user named it. */
   readonly directory: string;
   readonly model: string;
   readonly hosts: number;
@@ -77,7 +77,7 @@ export async function openCollector(options: CollectorOptions): Promise<Watcher>
       const whomOf = (whom: string) =>
         hosts > 1 && whom.startsWith('worker') ? `rank ${rank}, ${whom}` : whom;
       const waits = event.waits.map(({ whom, ms }) => ({ whom: whomOf(whom), ms }));
-      // Source maps are read while hosts end, which takes about as long.
+      // Resolve source maps here: it overlaps with the hosts' shutdown, which takes about as long.
       threads.push(withSources({ ...event, waits, rank }, sourceOf));
     },
     fault: () => undefined,

@@ -1,19 +1,19 @@
-// Figures of kernels as text, and tables of them.
+// Formats kernel measurements as text and tables.
 import type { Work } from '../wasm/facts.ts';
 import type { Cause, Limit } from './roofline.ts';
 
-/** Three digits, or all of a large number. */
+/** Three significant digits, or the whole integer part of a larger number. */
 export function digits(value: number): string {
-  // With three digits 999.7 is 1.00e+3, and a ten-millionth 1.00e-7.
+  // Avoid exponents: toPrecision(3) would give 1.00e+3 for 999.7, and 1.00e-7 for 0.0000001.
   if (value >= 999.5) return value.toFixed(0);
   return value < 1e-6 ? '0.00' : value.toPrecision(3);
 }
 
-/** Size of data: caches have powers of 2. */
+/** Formats a data size in binary units, as cache sizes are given. */
 export const sizeText = (bytes: number): string =>
   bytes < 2 ** 20 ? `${Math.round(bytes / 2 ** 10)} KiB` : `${Math.round(bytes / 2 ** 20)} MiB`;
 
-/** Rows below their heads: numbers to the right, and to the left the last `words` columns. */
+/** Formats rows as a table. The last `words` columns are aligned left, all others right. */
 export function columnsText(rows: readonly (readonly string[])[], words: number): string {
   const widths = rows[0]!.map((_, i) => Math.max(...rows.map((row) => row[i]!.length)));
   const lines = rows.map((row) => {
@@ -25,7 +25,7 @@ export function columnsText(rows: readonly (readonly string[])[], words: number)
   return lines.join('');
 }
 
-/** `93 % bandwidth`: the least time that the machine needs as a share of the measured one, and what it needs it for. */
+/** Formats a limit as `93 % bandwidth`: the best possible time over the measured time, and the limiting resource. */
 export const limitText = ({ share, by }: Limit | Cause): string =>
   `${Math.min(100, 100 * share).toFixed(0)} % ${by}`;
 

@@ -16,10 +16,10 @@ type PageOptions = {
   readonly lanes: Lanes;
 };
 
-/** Least share of the busy time for which a kernel is mentioned. */
+/** The summary mentions only kernels and activities that take at least this share of the time. */
 const tellingShare = 0.05;
 
-/** Names the kernel that would gain most from being faster: the one with most time above its limit. */
+/** Names the kernel with the most time to gain: the largest gap between its time and the machine's limit. */
 function slowest(kernels: readonly KernelRow[]): string {
   const above = ({ seconds, cost }: KernelRow) =>
     seconds * (1 - Math.min(1, cost?.limit.share ?? 1));

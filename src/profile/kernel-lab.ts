@@ -1,10 +1,10 @@
-// Memory in which kernels are timed, and data for them: the same numbers on every run.
+// The memory in which kernels are timed, and generators for their test data. The data is the same on every run.
 import { createMemory } from '../memory/arena.ts';
 import { chooseVariant, compileKernels, instantiate } from '../memory/kernels.ts';
 import type { Kernels } from '../memory/signatures.ts';
 import { openProbes, type Probes } from './probes.ts';
 
-/** Constants of kernels lie below this. */
+/** The kernels' constants occupy the addresses below this. */
 const firstByte = 65536;
 /** Address space for the largest data and its results. */
 const labBytes = 2 ** 30;
@@ -17,7 +17,7 @@ const entriesEach = 32;
 
 type Shape = { readonly rows: number; readonly columns: number };
 
-/** Arguments by which kernels take rows. */
+/** The arguments that describe rows to a kernel. */
 const given = (storage: number, { rows, columns }: Shape, directory: number) => ({
   storage,
   count: rows,
@@ -28,7 +28,7 @@ const given = (storage: number, { rows, columns }: Shape, directory: number) => 
   work: 0,
 });
 
-/** Visits all steps of n in a scattered order: a × step mod n, where a and n have no common divisor. */
+/** Returns a stride a that is coprime to n, so that a × i mod n visits all n positions in a scattered order. */
 export function jumpOf(n: number): number {
   const divisor = (a: number, b: number): number => (b === 0 ? a : divisor(b, a % b));
   let a = Math.max(1, Math.floor(0.618 * n));
@@ -79,8 +79,8 @@ export class Lab {
   }
 
   /**
-   * Reserves zeroed room on separate cache lines, a third of a page after the previous one: loads wait for recent
-   * stores at a distance of a multiple of 4 KiB.
+   * Allocates zeroed, cache-line-aligned memory, a third of a page after the previous allocation. The gap avoids 4K
+   * aliasing, where a load waits for a recent store that is a multiple of 4 KiB away.
    */
   room(bytes: number): number {
     const at = this.#next;
@@ -184,13 +184,13 @@ export class Lab {
     return at;
   }
 
-  /** Returns a function that restores the present content of some places. */
+  /** Returns a function that restores some memory ranges to their current content. */
   keep(...places: readonly (readonly [at: number, bytes: number])[]): () => void {
     const copies = places.map(([at, bytes]) => [this.#u8.slice(at, at + bytes), at] as const);
     return () => copies.forEach(([copy, at]) => this.#u8.set(copy, at));
   }
 
-  /** Rows of `entriesEach` entries, with as many columns as rows, within limits; as kernels take them. */
+  /** Kernel arguments for a square sparse matrix (at least 128 columns) with `entriesEach` entries per row. */
   sparse(entries: number, classes: number) {
     const rows = Math.max(1, Math.floor(entries / entriesEach));
     const shape = { rows, columns: Math.max(4 * entriesEach, rows) };
@@ -208,7 +208,7 @@ export class Lab {
     return this.room(8 * (d + 16) + more);
   }
 
-  /** Sparse columns, or rows: { number, f32 } pairs, `each` of them with ascending numbers below `bound`. */
+  /** Sparse columns, or rows: `count` lists of `each` { index, f32 } pairs, with ascending indices below `bound`. */
   entries(count: number, each: number, bound: number): number {
     const at = this.room(8 * count * each);
     const part = Math.floor(bound / each);

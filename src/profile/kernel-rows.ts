@@ -1,4 +1,4 @@
-// Kernels of a run by their time, over all threads, compared with the limits of the machine. Pure.
+// Sums the time of each kernel over all threads of a run, and compares it with the limits of the machine. Pure.
 import type { KernelTimes } from '../memory/kernel-meter.ts';
 import type { Work } from '../wasm/facts.ts';
 import type { RankProfile } from './lanes.ts';
@@ -7,7 +7,7 @@ import { limitOf, type Limit } from './roofline.ts';
 
 export type KernelRow = {
   readonly name: string;
-  /** True if the kernel is of the program's own module. */
+  /** True if the kernel comes from the program's own module. */
   readonly own: boolean;
   readonly calls: number;
   readonly seconds: number;
@@ -51,7 +51,7 @@ function sumsOf(threads: readonly RankProfile[]): readonly Sums[] {
   return [...sums.values()];
 }
 
-/** Rates per nanosecond that each thread can have, if this many threads do the same. */
+/** Peak rates per thread, per nanosecond, when `threads` threads run the same kernel. */
 function ratesFor(threads: number, { one, all, threads: most }: MachineLimits): Work {
   const [rates, sharers] = threads === 1 ? [one, 1] : [all, most];
   const each = (rate: number) => rate / sharers / 1e9;

@@ -10,13 +10,13 @@ import type { KernelTimes, SizeTimes } from './measure-kernels.ts';
 import { inProfiler } from './process.ts';
 import { dataSizes } from './sizes.ts';
 
-/** Time for the measurements of a kernel and of the machine's limits, at each size. */
+/** Time budget per data size, for measuring a kernel and the machine's limits. */
 const budgetMs = 10;
 
 const all = Object.keys(kernelArguments) as readonly KernelName[];
 const timed = all.filter((name) => name in cases);
 
-/** Kernels by their names or parts of them; all by default. @throws ERR_CONFIG */
+/** Selects kernels by name or substring; all by default. @throws ERR_CONFIG */
 export function chooseKernels(words: readonly string[]): readonly KernelName[] {
   if (words.length === 0) return timed;
   const chosen = words.flatMap((word) => {
@@ -82,7 +82,7 @@ export function kernelText({ name, per, sizes }: KernelTimes): string {
   return `\n${name}, a step is ${step}\n${columnsText([head, ...rows], 1)}`;
 }
 
-/** Lists all kernels, also kernels that have no case yet. */
+/** Lists all kernels, with or without a case. */
 export function kernelList(): string {
   const without = all.filter((name) => !(name in cases));
   return [
@@ -93,7 +93,7 @@ export function kernelList(): string {
 
 const furthestShown = 3;
 
-/** Names the kernels that could gain most, below the results of all. */
+/** The closing line of the results: names the kernels that are furthest from their limits. */
 export function furthestText(results: readonly KernelTimes[]): string {
   const shares = results.flatMap(({ name, sizes }) => {
     const share = sizes.at(-1)?.limit?.share;

@@ -1,6 +1,6 @@
 // The stacks of all threads of all hosts, as one tree with a lane for each thread. Pure.
 //
-//   tree     0 all ── 1 push ── 2 mlr_gradient      the same stack has one node, whoever had it
+//   tree     0 all ── 1 push ── 2 mlr_gradient      equal stacks share a node across threads
 //                  └─ 3 idle
 //   lane     rank 0, worker 1: node 2 for 5100 µs, node 3 for 200 µs, …
 import type {
@@ -67,7 +67,7 @@ class Tree {
     this.#frame(['all', '', 0, 0]);
   }
 
-  /** Adds the nodes of some samples, and returns their numbers here. */
+  /** Merges a thread's nodes into this tree. Returns each node's index in the merged tree. */
   adopt({ frames, nodes }: Samples): readonly number[] {
     const frameNumbers = frames.map((frame) => this.#frame(frame));
     const pairs = numbersOf(nodes);
@@ -99,7 +99,7 @@ class Tree {
   }
 }
 
-/** Replaces frames by their places in the sources: see sources.ts. */
+/** Maps frames to their source locations: see sources.ts. */
 export function withSources(thread: RankProfile, sourceOf: (frame: Frame) => Frame): RankProfile {
   const { samples } = thread;
   return { ...thread, samples: { ...samples, frames: samples.frames.map(sourceOf) } };

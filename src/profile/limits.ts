@@ -1,6 +1,6 @@
-// The limits of this machine, which kernels are compared with. They are measured in a separate process, in a
-// quarter of a second; other measurements wait for it. Other work on the machine can only make them look lower: so the
-// first profiled runs measure, and later runs use the best results, which are kept beside the program.
+// The limits of this machine, which kernels are compared with. A separate process measures them in a quarter of a
+// second, while other measurements wait. Background load can only lower the results. So the first few profiled runs
+// measure, and later runs use the best results, which are cached in a file beside the program.
 import { createHash } from 'node:crypto';
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
@@ -20,9 +20,9 @@ export type Rates = {
   readonly operations: number;
   /** `operations` with fused multiply-adds, if Node.js and the processor have them. */
   readonly fusedOperations: number | undefined;
-  /** Loads from random places in memory, where each address comes from the previous load. */
+  /** Loads from random addresses, where each address comes from the previous load. */
   readonly chainedLoads: number;
-  /** Loads from random places in memory that are independent of each other. */
+  /** Loads from random addresses that are independent of each other. */
   readonly randomLoads: number;
 };
 
@@ -44,7 +44,7 @@ type Known = { readonly measured: number; readonly limits: MachineLimits };
 
 const measuredMost = 3;
 
-/** The file for this processor, its number of cores, and this version of Node.js. */
+/** Path of the cache file for this processor, its number of cores, and this version of Node.js. */
 function placeOf(threads: number): string {
   const machine = [cpus()[0]?.model, threads, process.version, process.arch].join('\n');
   const hash = createHash('sha256').update(machine).digest('hex').slice(0, 16);
@@ -67,7 +67,7 @@ function best(a: Rates, b: Rates): Rates {
   return Object.fromEntries(rates) as Rates;
 }
 
-/** Measures the limits unless that was done often enough. @throws ERR_TIMEOUT when it takes far too long */
+/** The best limits seen so far. Only the first `measuredMost` runs measure. @throws ERR_TIMEOUT if that is too slow */
 export async function knownLimits(threads = defaultThreads()): Promise<MachineLimits> {
   const place = placeOf(threads);
   const known = attempt(() => JSON.parse(readFileSync(place, 'utf8')) as Known);

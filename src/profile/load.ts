@@ -1,7 +1,7 @@
 // Load of other programs on this machine while something is measured.
 import { cpus } from 'node:os';
 
-/** Milliseconds since the machine's start, summed over its processors: all, and those in which they worked. */
+/** Total and busy processor time since boot, in milliseconds, summed over all processors. */
 function ticks(): { readonly all: number; readonly worked: number } {
   const times = cpus().map(({ times: { user, nice, sys, irq, idle } }) => {
     const worked = user + nice + sys + irq;
@@ -19,7 +19,7 @@ export function processorMs(): number {
   return (user + system) / 1000;
 }
 
-/** Returns a function that tells how many processors other programs have used since. */
+/** Starts watching. The returned function gives the mean number of processors that other programs have kept busy. */
 export function watchLoad(): () => number {
   const [before, ownBefore] = [ticks(), processorMs()];
   return () => {
@@ -30,10 +30,10 @@ export function watchLoad(): () => number {
   };
 }
 
-/** Least number of processors in use by other programs that disturbs a measurement. */
+/** A measurement counts as disturbed if other programs keep at least this many processors busy. */
 const disturbed = 0.25;
 
-/** Warns when other programs disturb a measurement; `holds` names the figures that are right nevertheless. */
+/** Warns when other programs disturb a measurement; `holds` names the figures that are still valid. */
 export function loadWarning(others: number, holds: string): string | undefined {
   if (others < disturbed) return undefined;
   const busy = `Other programs kept ${others.toFixed(1)} of ${cpus().length} processors busy`;

@@ -1,5 +1,5 @@
-// Times the package's kernels, one by one: at sizes from the first cache to memory, compared with the same kernel
-// without vectors, and with the limits of the machine for data of that size.
+// Times the package's kernels one by one, on data sizes from the L1 cache to main memory. Each time is compared with
+// the same kernel without SIMD, and with the limits of the machine for that data size.
 import { readPackageFile } from '../base/package-files.ts';
 import { kernelArguments } from '../memory/kernel-arguments.ts';
 import type { KernelName } from '../memory/signatures.ts';
@@ -33,7 +33,7 @@ export type KernelTimes = {
 
 type Call = (...args: number[]) => number;
 
-/** The kernel with numbers instead of vectors; none if it uses no vectors. */
+/** A scalar version of the kernel, as a list of one; empty if the kernel uses no SIMD. */
 function openScalar(module: Module, name: KernelName, memory: WebAssembly.Memory): readonly Call[] {
   const bytes = withoutVectors(module, name);
   if (bytes === undefined) return [];
@@ -50,13 +50,13 @@ function callOn(lab: Lab, name: KernelName, bytes: number) {
   return { given, steps, again };
 }
 
-/** Records of a call whose work is counted. */
+/** Capacity of the trace, in records, when the work of a call is counted. */
 const records = 2 ** 20;
 
 /**
- * Minimal work of a step, counted in a copy of the kernel that records every access. It is counted on little data, and
- * does not change with more. Undefined for kernels that copy or fill much memory in one instruction, whose accesses are
- * not recorded, and for calls with too many records.
+ * Minimal work per step, counted with an instrumented copy of the kernel that records every access. The smallest data
+ * size is enough, since work per step does not depend on size. Undefined if the trace overflows, or if the kernel makes
+ * large bulk copies or fills, which are not recorded.
  */
 export function workOf(module: Module, name: KernelName, lab: Lab): Work | undefined {
   if (!cases[name]!.copiesLittle && copiesInBulk(module, name)) return undefined;

@@ -1,5 +1,5 @@
-// Measures the machine's limits: threads wait for each other before every probe, so that they run at the same time,
-// first one of them alone and then all.
+// Measures the machine's limits, first with one thread and then with all. Threads meet at a barrier before every
+// probe, so that they run it at the same time.
 //
 //   thread 0   link │ read … copy │ read … copy
 //   thread 1   link │             │ read … copy
@@ -26,7 +26,7 @@ type Run = () => number;
 const rounds = 3;
 const pageBytes = 65536;
 const stepBytes = 128;
-/** More than fits into caches. The system takes longer to provide memory than all probes to use it. */
+/** Larger than the caches, but no more: the OS takes longer to provide the memory than all probes take to run. */
 const [bytesMin, bytesEach] = [64 * 2 ** 20, 16 * 2 ** 20];
 const chainedLoads = 5_000;
 
@@ -35,7 +35,7 @@ export function openField(threads: number): Field {
   return { memory: createMemory(pageBytes + bytes), bytes };
 }
 
-/** A thread's part of the field, in whole steps of the probes. */
+/** A thread's part of the field; its size is a multiple of `stepBytes`. */
 type Slice = { readonly at: number; readonly bytes: number };
 
 function slicesOf({ bytes }: Field, threads: number): readonly Slice[] {
@@ -43,7 +43,7 @@ function slicesOf({ bytes }: Field, threads: number): readonly Slice[] {
   return Array.from({ length: threads }, (_, i) => ({ at: pageBytes + i * each, bytes: each }));
 }
 
-/** The copy comes last, since it overwrites the links. */
+/** The probes in running order. The copy comes last, since it overwrites the linked list that `chained` follows. */
 function runsOver(probes: Probes, field: Field, { at, bytes }: Slice) {
   const { fusedMultiplyAdd } = probes;
   let line = (at - pageBytes) / lineBytes;

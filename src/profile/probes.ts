@@ -1,4 +1,4 @@
-// The kernels that measure the machine's limits (assembly/profile/limits.ts), over a memory. Each returns its
+// Instantiates the kernels that measure the machine's limits (assembly/profile/limits.ts). Each probe returns its
 // amount of work: bytes, operations or loads.
 import { hasPackageFile, readPackageFile } from '../base/package-files.ts';
 
@@ -17,24 +17,24 @@ export type Probes = {
   /** Copies the first half of `bytes` to the second. */
   readonly copy: (bytes: number, at: number) => number;
   readonly multiplyAdd: () => number;
-  /** Additions that wait for each other. */
+  /** A chain of dependent additions, which measures latency. */
   readonly addInTurn: () => number;
   /** Undefined without relaxed SIMD. */
   readonly fusedMultiplyAdd: (() => number) | undefined;
-  /** Writes a part of a chain of links through `of` bytes, a power of 2, from `at` on. */
+  /** Writes one part of a linked list that spans `of` bytes (a power of 2) at address `at`. */
   readonly link: (
     part: { readonly from: number; readonly bytes: number; readonly of: number },
     at: number,
   ) => void;
-  /** Follows the chain from a line on; returns the line where it ends. */
+  /** Follows the linked list for `steps` links, starting at cache line `line`. Returns the line reached. */
   readonly chained: (steps: number, line: number, at: number) => number;
-  /** Loads from random places in `bytes`, a power of 2. */
+  /** Loads from random addresses within `bytes` bytes, a power of 2. */
   readonly random: (bytes: number, at: number) => number;
 };
 
 function open(variant: 'release' | 'relaxed', memory: WebAssembly.Memory): Exports | undefined {
   const file = `../wasm/limits.${variant}.wasm`;
-  // An installation from git has the plain build alone.
+  // An installation from git has only the plain build.
   if (!hasPackageFile(file)) return undefined;
   const bytes = new Uint8Array(readPackageFile(file));
   if (!WebAssembly.validate(bytes)) return undefined;

@@ -1,5 +1,5 @@
 // Runs the profiling process: kernels are timed in a separate process where nothing else runs, with relaxed SIMD,
-// and with WebAssembly optimized from the start. A kernel that does not end is ended with it.
+// and with WebAssembly optimized from the start. If a kernel hangs, the process is killed.
 import { fork } from 'node:child_process';
 import { fromFault, SystemError, type Fault } from '../base/errors.ts';
 import { hostFlags } from '../launcher/fork-host.ts';
@@ -37,8 +37,8 @@ export type Answer =
 const entry = new URL('./profiler-actor.cjs', import.meta.url);
 
 /**
- * Carries out `task` in a new process, and returns its results. `timeoutMs`: longest time between two of them.
- * @throws its fault; ERR_TIMEOUT when no result comes for too long
+ * Carries out `task` in a new process, and returns its results. `timeoutMs`: maximum time between two results.
+ * @throws the task's fault; ERR_TIMEOUT when no result comes for too long
  */
 export function inProfiler<T extends Task>(
   task: T,

@@ -1,20 +1,20 @@
-// The roofline model (Williams et al. 2009): the least time that a kernel's bytes, operations and random loads
-// take, each by itself, and the longest of these as a share of the measured time. Work inside a core is compared in
-// the same way: it slows kernels that are at no limit of the machine.
+// The roofline model (Williams et al. 2009). A kernel's bytes, operations and random loads each give a lower bound on
+// its time; the largest bound is reported as a share of the measured time. Bottlenecks inside a core (load and store
+// instructions, latency) are rated the same way. They explain kernels that are far from every limit of the machine.
 import type { Work } from '../wasm/facts.ts';
 import type { Lab } from './kernel-lab.ts';
 import { timesOf, type Timed } from './time.ts';
 
-/** Share of the measured time that the machine needs at least; at 1 it cannot do it faster. */
+/** A lower bound on the time, as a share of the measured time. At 1 the kernel cannot get any faster. */
 type Share<Name> = { readonly share: number; readonly by: Name };
 export type Limit = Share<'bandwidth' | 'arithmetic' | 'random access'>;
 export type Cause = Share<'loads and stores' | 'latency'>;
 
-/** Amounts of a call, or of a nanosecond. */
+/** Work inside a core: either per call, or per nanosecond as a rate. */
 export type InnerWork = {
   /** Instructions that load or store, of whatever width. */
   readonly accesses: number;
-  /** Additions, multiplications and so on that wait for each other. */
+  /** Arithmetic operations in a dependency chain. */
   readonly inTurn: number;
 };
 
@@ -44,12 +44,12 @@ export const scaled = ({ bytes, operations, loads }: Work, factor: number): Work
 });
 
 const vectorBytes = 16;
-/** Data that is loaded from the first cache. */
+/** A data size that fits into the L1 cache. */
 const nearBytes = 8192;
 
 /**
  * Nanoseconds of each call, and the rates of the machine for `bytes` bytes of data, a power of 2, which may be in a
- * cache. Both are measured in turns, since other programs may slow both down.
+ * cache. Calls and probes are timed alternately, so that background load affects both alike.
  */
 export function timesAndRates(
   lab: Lab,

@@ -1,4 +1,4 @@
-// The profiling process: carries out one task, with threads of the same file.
+// The profiling process: carries out one task. Its worker threads run the same entry file.
 import { parentPort, Worker as Thread } from 'node:worker_threads';
 import { toFault } from '../base/errors.ts';
 import { openKernelTimer } from './measure-kernels.ts';
@@ -25,7 +25,7 @@ function messageOf<T>(thread: Thread): Promise<T> {
   });
 }
 
-/** This thread takes part in the measurement, so one thread less has to start. */
+/** This thread takes part in the measurement, so it starts only `threads` − 1 others. */
 async function measureAll({ threads }: LimitsTask, start: Start, tell: Tell): Promise<void> {
   const field = openField(threads);
   const others = Array.from({ length: threads - 1 }, (_, i) =>

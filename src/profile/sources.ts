@@ -5,7 +5,7 @@ import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Frame } from '../runtime/meter/thread-profile.ts';
 
-/** On hosts that ssh reaches, the package's files are in other folders; here they are beside this one. */
+/** Maps a frame's URL to the local copy of the file: remote hosts may have the package in another folder. */
 function placeOf(url: string): URL {
   const own = new URL(url.slice(url.lastIndexOf('/') + 1), import.meta.url);
   return /\/build\/(dist|test)\/[^/]+$/.test(url) && existsSync(own) ? own : new URL(url);
@@ -20,7 +20,7 @@ function mapOf(file: URL): SourceMap | undefined {
   }
 }
 
-/** The source of a frame; undefined for a line without a mapping: Node.js finds the mapping before it. */
+/** A frame's source location. Undefined if its line has no mapping; Node.js would return the preceding mapping. */
 function mapped([name, , line, column]: Frame, map: SourceMap | undefined): Frame | undefined {
   const found = map?.findEntry(line - 1, column - 1);
   if (!found || !('originalLine' in found) || found.generatedLine !== line - 1) return undefined;
@@ -32,7 +32,7 @@ function mapped([name, , line, column]: Frame, map: SourceMap | undefined): Fram
   return [original, source.replace(/^(\.\.\/)+/, ''), originalLine + 1, originalColumn + 1];
 }
 
-/** Functions without a name are named by their places. */
+/** Names an anonymous function after its file and line. */
 function named([name, file, line, column]: Frame): Frame {
   if (name !== '') return [name, file, line, column];
   const short = file.slice(file.lastIndexOf('/') + 1);

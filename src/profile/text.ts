@@ -14,13 +14,13 @@ export type Profile = {
   readonly kernels: readonly KernelRow[];
 };
 
-/** Least share of the time; smaller kernels and causes are left out, or combined. */
+/** Kernels and causes with a smaller share of the time are left out or combined. */
 const leastShare = 0.005;
 /** Number of kernels that are always listed, even with a small share. */
 const kernelsLeast = 3;
 const none = '–';
 
-/** Share of a limit below which a kernel is limited by something else, such as operations that wait for each other. */
+/** Below this share of its nearest limit, a kernel is bound by something else, such as dependency chains. */
 const nearShare = 0.01;
 
 const percent = (share: number) => `${(100 * share).toFixed(1)} %`;
@@ -30,7 +30,7 @@ function columnName({ role, threads }: TimeColumn): string {
   return threads === 1 ? roleNames[role][0] : `${threads} ${roleNames[role][1]}`;
 }
 
-/** Rows of the table, those first on which workers spend most time. */
+/** Row names of the table, sorted by the time that workers spend on each, descending. */
 function timeNames(columns: readonly TimeColumn[]): readonly string[] {
   const all = new Set(columns.flatMap(({ rows }) => rows.map(({ name }) => name)));
   const sizes = (name: string) => columns.map((column) => shareOf(column, name));
@@ -57,7 +57,7 @@ export function timeCells({ times }: Profile): readonly (readonly string[])[] {
   ]);
 }
 
-/** Share of a limit from which on a kernel is reported to be above it: clocks and machines vary. */
+/** A kernel is reported as above a limit only beyond this share. The margin allows for measurement noise. */
 const aboveShare = 1.2;
 
 /** The share may exceed 100 %: bytes count as if they came from memory, and matrix products as if there were no zeros. */

@@ -1,5 +1,4 @@
-// Measures the time of a call without disturbances: the least of several samples, since other work on the machine
-// only makes them longer.
+// Times calls. The result is the minimum of several samples, since background load can only make a sample longer.
 
 export type Timed = {
   /** Makes the given number of calls. */
@@ -10,7 +9,7 @@ export type Timed = {
 
 const nowNs = () => Number(process.hrtime.bigint());
 
-/** Duration of a sample of short calls: the clock is exact to some hundred nanoseconds. */
+/** Short calls are repeated until a sample lasts this long: the clock is accurate only to a few hundred ns. */
 const sampleNs = 200_000;
 const samplesMin = 5;
 
@@ -26,7 +25,7 @@ function sample({ run, again }: Timed, times: number): number {
   return ns / times;
 }
 
-/** Nanoseconds of each call. The calls are timed in turns, so that disturbances affect all of them. */
+/** Nanoseconds of each call. The calls are timed alternately, so that disturbances affect all of them. */
 export function timesOf(calls: readonly Timed[], budgetMs: number): number[] {
   const counts = calls.map((call) => {
     sample(call, 1);

@@ -1,4 +1,4 @@
-// Reports of a program, and of the host that runs it, during a run.
+// The events that a program and its host report during a run.
 import type { Rejection } from '../schedule/dispatch.ts';
 
 /** Named numbers of a progress report, chosen by the program. */
@@ -9,7 +9,7 @@ export type ScheduleEvent = {
   readonly kind: 'schedule';
   readonly clock: number;
   readonly phase: number;
-  /** Number of variables in the phase; `picked` has the first of them, `priorities` their priorities. */
+  /** Number of variables in the phase. `picked` and `priorities` list only the first few. */
   readonly size: number;
   readonly picked: readonly number[];
   readonly priorities: readonly number[];
@@ -26,7 +26,7 @@ export type Awaited =
   | { readonly rank: number }
   | { readonly scheduler: true };
 
-/** Activity of a worker. */
+/** A worker's current activity. */
 export type WorkerStatus = {
   /** Finished clocks. */
   readonly clock: number;
@@ -37,7 +37,7 @@ export type WorkerStatus = {
 };
 
 /**
- * State of a host during a run, several times a second while it is watched. Counts are totals since the run began,
+ * A host's state, sent several times a second while the run is watched. Counts are totals since the run began,
  * so that a lost or skipped event does no harm.
  */
 export type HostStatus = {
@@ -64,7 +64,7 @@ export type HostStatus = {
   readonly tables: readonly {
     readonly name: string;
     readonly rows: number;
-    /** Bytes of rows sent to other hosts; those of a program are known when it has ended. */
+    /** Bytes of rows sent to other hosts. A program's bytes are added only when it has ended. */
     readonly bytesSent: number;
     /** Rows with the most updates, most first; counted in a sample of the updates. */
     readonly hot: readonly { readonly row: number; readonly updates: number }[];

@@ -4,7 +4,7 @@ import { SystemError } from '../base/errors.ts';
 import { nearest } from '../base/suggest.ts';
 import type { AnyProgram, Setup } from './program.ts';
 
-/** Functions of a program. Every program has the first three. */
+/** The functions that a program may have. The first three are required. */
 const functions = [
   'tables',
   'start',
@@ -28,7 +28,7 @@ const functions = [
   'pipeline',
   'conflict',
 ];
-/** Properties of a whole model: `defineProgram` gives them their effect. */
+/** Properties that make a program a model. They take effect only through `defineProgram`. */
 const declared = ['labels', 'options', 'passes', 'predict'];
 const known = [
   ...functions,
@@ -50,14 +50,14 @@ function isPromise(value: unknown): boolean {
   return isObject(value) && typeof value['then'] === 'function';
 }
 
-/** `async`, `a generator` or undefined: the reason why a function does not return its result itself. */
+/** Returns `async` or `a generator` for such functions, and undefined for a plain function. */
 function kindOf(value: unknown): string | undefined {
   const kind = Object.prototype.toString.call(value);
   if (kind === '[object AsyncFunction]') return 'async';
   return /Generator/.test(kind) ? 'a generator' : undefined;
 }
 
-/** Explains the exports of a module without `program`, with advice. */
+/** The error text, with advice, for a module that does not export `program`. */
 function missingProgram(loaded: Exports): string {
   const rule = 'must export `program` (see defineProgram)';
   const names = Object.keys(loaded);
@@ -91,7 +91,7 @@ function functionProblem(program: Exports, name: string): string | undefined {
   return `${name} must return its result at once, and it is ${kind}\n${remedy}`;
 }
 
-/** A name in the program that looks like `wanted` misspelt. */
+/** If the program has a property that looks like a typo of `wanted`, a hint that names it; else ''. */
 function misspelt(program: Exports, wanted: string): string {
   const strange = Object.keys(program).filter((name) => !known.includes(name));
   const found = strange.find((name) => nearest(name, functions) === wanted);
@@ -114,8 +114,8 @@ function programProblem(program: Exports): string | undefined {
 }
 
 /**
- * Checks the functions of a program in the short form. `names`: all of them, the required ones first. @throws
- * ERR_CONFIG if one is missing, or is asynchronous.
+ * Checks the functions of a program in the short form. `names` lists them all; the first `needed` are required.
+ * @throws ERR_CONFIG if a required one is missing, or if one is asynchronous.
  */
 export function checkFunctions(program: object, names: readonly string[], needed: number): void {
   const given = program as Exports;
@@ -127,7 +127,7 @@ export function checkFunctions(program: object, names: readonly string[], needed
   if (problem !== undefined) throw new SystemError('ERR_CONFIG', `the program ${problem}`);
 }
 
-/** Properties of a program that have no effect. */
+/** Warnings about properties of a program that have no effect. */
 function remarksOn(program: Exports): string[] {
   const strange = Object.keys(program).filter((name) => !known.includes(name));
   const remarks = strange.flatMap((name) => {

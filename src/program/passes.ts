@@ -1,6 +1,6 @@
-// A schedule in passes. Between two passes the whole state of a run is `State`, plain data, and the first bytes of
-// some buffers. So it can be saved after any pass, and the run can go on in another process, on another number of
-// threads, to the same model.
+// Schedules that run in passes and can be checkpointed. Between two passes, a run's whole state is `State` (plain
+// data) plus a prefix of some buffers. It can be saved after any pass. The run can then resume in another process,
+// with another number of threads, and still produce the same model.
 import type { PrngState } from '../base/prng.ts';
 import type { ScheduleContext } from './program.ts';
 import type { StepState } from './steps.ts';
@@ -16,10 +16,10 @@ export type Plain =
   | readonly Plain[]
   | { readonly [name: string]: Plain };
 
-/** Number of bytes, from the beginning, of buffers and of tables written in place, by name. */
+/** For each buffer, and each table that is written in place, by name: how many leading bytes belong to the state. */
 export type Parts = Readonly<Record<string, number>>;
 
-/** Spread state that belongs to the state of a run: the bytes of all its pieces, by name. */
+/** For each kind of spread state that is checkpointed, by name: the size in bytes of each of its pieces. */
 export type PieceSizes = Readonly<Record<string, readonly number[]>>;
 
 /** The pieces that belong to a state. */
@@ -29,7 +29,7 @@ export type PiecesOf = (state: Plain) => PieceSizes | undefined;
 export type Kept = {
   /** Clock at which the next pass begins. */
   readonly clock: number;
-  /** The last pass that the program has reported, if it has. */
+  /** The last pass that the program has reported, if any. */
   readonly pass?: number | undefined;
   /** Number of partitions; it can decide the order in which sums are added up. */
   readonly partitions: number;
@@ -38,11 +38,11 @@ export type Kept = {
   readonly random?: PrngState | undefined;
   readonly state: Plain;
   readonly parts: Readonly<Record<string, Uint8Array>>;
-  /** Parts that lie in files of their own, with their bytes; absent if `parts` has all. */
+  /** Sizes in bytes of the parts that are stored in separate files; absent if `parts` has all. */
   readonly filed?: Readonly<Record<string, number>> | undefined;
 };
 
-/** Bytes of a part of a state on one host: those from `from` on, of `whole` on all hosts, lie at `at` in its memory. */
+/** One host's slice of a state part of `whole` bytes: `bytes` bytes from offset `from`, held at address `at`. */
 export type HeldBytes = {
   readonly name: string;
   readonly from: number;
@@ -51,15 +51,15 @@ export type HeldBytes = {
   readonly at: number;
 };
 
-/** Request of a run to each of its hosts: to write its parts to files, or to read them. The run waits. */
+/** A request to each host to write its parts to files, or to read them back. The run waits until that is done. */
 export type Filing = {
   readonly way: 'save' | 'restore';
-  /** Its number in the run, from 1. */
+  /** Sequence number of the request within the run, from 1. */
   readonly number: number;
   readonly parts: readonly HeldBytes[];
 };
 
-/** Pieces of spread state that belong to the state of a run, and the worker whose host has one between two passes. */
+/** The pieces that are checkpointed. `home` gives the worker whose host holds a piece between two passes. */
 export type Spread = { readonly sizes: PieceSizes; home(piece: number): number };
 
 type Walk<Work, Answer, T> = Generator<readonly Work[], T, readonly Answer[]>;
@@ -71,21 +71,20 @@ export type Passes<Work, Answer, State> = {
   restored?(state: State): void;
   /** Carries out a pass, which changes the state. Returns whether it was the last one. */
   pass(state: State): Walk<Work, Answer, boolean>;
-  /** Buffers and tables of the state. Undefined if the run cannot go on from this pass, because its state is too large. */
+  /** The buffers and tables to save. Undefined if the state after this pass is too large to save. */
   keeps(state: State): Parts | undefined;
-  /** Spread state that every saved state has, or a function that returns the spread state of a saved state. */
+  /** The spread state to save: either fixed, or a function of the state. */
   readonly spread?: Spread | ((state: State) => Spread | undefined);
   /**
-   * On several hosts, before the state is saved: shares the parts that are on the hosts of their rows. This takes
-   * clocks, as `spread` does, so it is for schedules whose random numbers do not depend on the clock.
+   * Called before saving, in a run on several hosts: shares the per-row parts that only their own hosts hold. Like
+   * `spread`, this advances the clock. Use it only in schedules whose random numbers do not depend on the clock.
    */
   gather?(state: State): Walk<Work, Answer, unknown>;
 };
 
 /**
- * Walks all passes, or the remaining ones of a run that goes on from a saved state, and returns the last state. It
- * is part of a stepwise schedule. Steps before it, such as reading rows, are carried out by every process, also by
- * a resumed one.
+ * Runs all passes, or the remaining ones if the run resumes from a saved state, and returns the final state. Call it
+ * inside a stepwise schedule. Steps before it, such as reading rows, run again in a resumed process.
  *
  *     ...stepwise(function* (ctx) {
  *       yield* openRows(ctx);
@@ -119,7 +118,7 @@ export function* walkPasses<Options, Work, Answer, State extends Plain>(
   return state;
 }
 
-/** Works of the runtime, if there are any. */
+/** Yields the runtime's own work items as one step, unless there are none. */
 function* asked(works: readonly never[]): Generator<readonly never[], void> {
   if (works.length > 0) yield works;
 }

@@ -35,11 +35,11 @@ export type Setup<Options> = {
   readonly options: Options;
   readonly data: Dataset;
   readonly workers: number;
-  /** Workers of each host, [first, last), numbered through all hosts. A run on one host has one entry. */
+  /** Each host's workers, as a range [first, last) of global worker numbers. A run on one host has one entry. */
   readonly hosts: readonly Range[];
   /**
-   * The data is cut into this many partitions, for any number of workers; deltas are folded in partition order in
-   * lock-step runs, so their result does not depend on the number of workers.
+   * Number of partitions that the data is split into, whatever the number of workers. Lock-step runs fold deltas in
+   * partition order, so their result does not depend on the number of workers.
    */
   readonly partitions: number;
   readonly seed: number;
@@ -49,7 +49,7 @@ export type Setup<Options> = {
 export type BufferSpec = {
   readonly name: string;
   readonly bytes: number;
-  /** Existing memory: data that is shared by this name. By default memory is allocated, and not cleared. */
+  /** Address of existing memory to use for the buffer. By default, new memory is allocated and not cleared. */
   readonly at?: number;
 };
 
@@ -59,10 +59,10 @@ export type Context<Options> = Setup<Options> & {
   readonly kernels: Kernels;
   /** Exports of the user's own kernel module, over the same memory; empty without one. */
   readonly userKernels: Readonly<Record<string, (...args: number[]) => number>>;
-  /** Private memory of this thread: [at, at + bytes), kept between pushes. Threads that never read `at` reserve none. */
+  /** Private memory of this thread: [at, at + bytes), kept between pushes. Allocated when `at` is first read. */
   readonly scratch: { readonly at: number; readonly bytes: number };
   /**
-   * A new array of zeros in the memory of the kernels, which find it by its `byteOffset`. An array made in a push
+   * Allocates a zeroed array in the kernels' memory; pass its `byteOffset` to a kernel. An array made in a push
    * lasts until the push ends; one made elsewhere, as in `start`, lasts as long as the run.
    *
    *     const sums = ctx.array('f64', 8);
@@ -71,33 +71,33 @@ export type Context<Options> = Setup<Options> & {
   array<T extends ArrayType>(type: T, length: number): ArrayOf<T>;
   /** Byte offset of a buffer that `buffers` declared. */
   buffer(name: string): number;
-  /** The pieces of spread state that are on this host; `pieces` of the program declared the name. */
+  /** This host's pieces of the spread state `name`, which the program's `pieces` declared. */
   pieces(name: string): Pieces;
   /**
-   * To be called between the kernels of a push that lasts longer than a few milliseconds: a stop
-   * request ends the push here, and the supervisor sees that it is no endless loop.
+   * Call this between kernels if a push lasts longer than a few milliseconds. It lets a stop request end the push,
+   * and tells the supervisor that the thread is not stuck in an endless loop.
    */
   poll(): void;
   /** Sends named numbers to the supervisor, for the progress line. They are dropped if it cannot keep up. */
   report(values: Progress): void;
 };
 
-/** Functions that threads of a scheduled program share written data with. */
+/** Functions with which a scheduled program sends data that it has written to other hosts. */
 export type Sharing = {
   /**
-   * Shares `bytes` bytes from byte `from` on of a buffer, or of a dense table written in place, with other hosts,
-   * as they are when the function returns.
+   * Copies bytes [from, from + bytes) of a buffer, or of a dense table written in place, to other hosts. The bytes
+   * are read when the calling function (`push`, `schedule` or `pull`) returns.
    *
-   *   from schedule, pull   by all hosts, before the next work
-   *   from push             by the scheduler's host, before pull; with `to`, a worker: by that
-   *                         worker's host instead, before the schedule that follows
+   *   from schedule, pull   they reach all hosts, before the next work
+   *   from push             they reach the scheduler's host, before pull
+   *   from push, with `to`  they reach the host of worker `to` instead, before the next schedule
    *
    * Changes by `inc` need no sharing. On one host this costs nothing and does nothing.
    */
   share(name: string, from: number, bytes: number, to?: number): void;
   /**
-   * Copies memory of this host into a piece on the host of worker `to`, from byte `first` of the piece on. The copy
-   * is there before the schedule that follows; on the same host it is made at once.
+   * Copies memory of this host into a piece on the host of worker `to`, at byte offset `first` in the piece. The copy
+   * arrives before the next schedule; on the same host it is made at once.
    */
   send(
     to: number,
@@ -105,25 +105,25 @@ export type Sharing = {
     into: { readonly name: string; readonly piece: number; readonly first?: number },
   ): void;
   /**
-   * Moves a piece to the host of worker `to`, which has it before the schedule that follows. This host must not use
-   * the piece any more. If the other host has made a piece of this number, its bytes are replaced. On the same host
+   * Moves a piece to the host of worker `to`, where it arrives before the next schedule. This host must not use
+   * the piece any more. If the other host already has a piece of this number, it is overwritten. On the same host
    * nothing happens.
    */
   pass(name: string, piece: number, to: number): void;
 };
 
-/** Typed arrays by name that a partition keeps from push to push. */
+/** Named typed arrays that a partition keeps between pushes. */
 export type OwnState = Readonly<Record<string, SharedArray>>;
 
-/** Rows, also by partition: sums in the order of partitions do not depend on the number of workers. */
+/** Rows that can also be read by partition. Sums taken in partition order do not depend on the number of workers. */
 export type PartitionedRows<Row, Block> = Rows<Row, Block> & {
   readonly partitions: readonly (Rows<Row, Block> & { readonly own: OwnState })[];
 };
 
 /**
- * The rows that a push should visit: those of its partition, on whichever host that is, and if a pass has several
- * clocks (`passClocks`), those of its clock. So all pushes of a pass visit each row once. In `start` and in
- * scheduled programs they are the rows of all partitions of the worker.
+ * The rows that a push should visit: the rows of its partition, on any host. If a pass has several clocks
+ * (`passClocks`), each clock gets a slice of them. So the pushes of a pass visit each row once. In `start` and in
+ * scheduled programs, these functions return the rows of all the worker's partitions.
  */
 export type OwnRows = {
   /**
@@ -140,36 +140,36 @@ export type PushContext<Options, State> = Context<Options> &
   OwnRows &
   Sharing & {
     readonly state: State;
-    /** State of this push's partition, begun by the program's `own`. With a schedule: `rows().partitions[i].own`. */
+    /** This partition's state, initialised by the program's `own`. With a schedule: `rows().partitions[i].own`. */
     readonly own: OwnState;
     readonly worker: number;
     readonly clock: number;
     /** Random numbers that depend only on seed, partition and clock. */
     readonly prng: Prng;
-    /** The random numbers with which a push of this partition begins at another clock. */
+    /** The generator that this partition's push starts with at the given clock. */
     prngAt(clock: number): Prng;
     table(name: string): TableView;
     /**
-     * Ends a data-parallel run before its last clock, after some later pass: programs with `passClocks` know when
-     * they are done. Partition 0 decides; until then pushes go on.
+     * Ends a data-parallel run early, for programs with `passClocks` that detect that they are done. Only the call
+     * from partition 0 counts. The run ends after a later pass; until then pushes go on.
      */
     end(): void;
     /**
-     * Creates a table that exists from the next clock on, as if `tables` had declared it. Every worker calls it at
-     * the same clock with the same table, several tables in the same order; a second call at that clock does
-     * nothing. For data-parallel programs.
+     * Creates a table that exists from the next clock on, as if `tables` had declared it. Every worker must call it
+     * at the same clock, with the same tables in the same order. Repeating a call at that clock does nothing. For
+     * data-parallel programs.
      *
      *     if (ctx.clock === 10) ctx.createTable({ name: 'second', rows: 100, columns: 8 });
      *
-     * @throws ERR_PROGRAM when workers do different things, ERR_LIMIT beyond `limits.tablesMax`.
+     * @throws ERR_PROGRAM when the workers' calls differ, ERR_LIMIT beyond `limits.tablesMax`.
      */
     createTable(spec: TableSpec): void;
   };
 
-/** A phase as it is reported to the runtime; the `Phase` of a schedule is one. */
+/** A phase as it is reported to the runtime. A schedule's `Phase` has this shape. */
 export type BegunPhase = {
   readonly number: number;
-  /** Variables that are in flight from now on, or blocks by number. */
+  /** Numbers of the variables, or blocks, that the phase puts in flight. */
   readonly picked: ArrayLike<number>;
   readonly priorities?: ArrayLike<number>;
   readonly rejected?: ScheduleEvent['rejected'];
@@ -183,11 +183,11 @@ export type ScheduleContext<Options, State> = Context<Options> &
     readonly clock: number;
     readonly prng: Prng;
     /**
-     * True if the run was asked to end early. Then the schedule ends its pass, schedules what its result still
-     * needs, and returns undefined. A program that reads `true` is expected to do so.
+     * True if the run was asked to end early. A schedule that reads `true` must finish its pass, schedule the work
+     * that its result still needs, and then return undefined.
      */
     readonly ending: boolean;
-    /** Tables written in place: nothing else writes them, and `inc` folds at once. */
+    /** The table itself, not a copy. Changes by `inc` are folded in as soon as `schedule` or `pull` returns. */
     table(name: string): TableView;
     /**
      * Reports the phase that `schedule` is about to dispatch, as an event for watchers. With --audit, the program's
@@ -197,19 +197,19 @@ export type ScheduleContext<Options, State> = Context<Options> &
     /** Reports in `pull` that a phase has ended. */
     ended(phase: number): void;
     /**
-     * The state that this run goes on from, after buffers and tables were restored; undefined in a new run. To be
-     * called once, when the memory of the program is ready. Spread state is made on this host, or comes with `sendHome`.
+     * Restores buffers and tables, and returns the saved state; undefined in a new run. Call it once, when the
+     * program's memory is ready. Pieces of spread state are restored on this host, or later by `sendHome`.
      */
     resume(piecesOf?: PiecesOf): Plain;
-    /** After `resume`: brings the pieces to the hosts that use them, by works of the runtime, if it returns any. */
+    /** Call after `resume` to bring the pieces to their hosts. Schedule the work that it returns, if any. */
     sendHome(spread: Spread): readonly never[];
-    /** Before `passed`: copies the pieces to this host, or has their hosts save them, likewise. */
+    /** Call before `passed` to copy the pieces here, or have their hosts save them. Returns work like `sendHome`. */
     collect(spread: Spread): readonly never[];
     /** True if the state after this pass will be saved; once it has been read, it stays the same until `passed`. */
     readonly saving: boolean;
     /**
-     * Reports the end of a pass, and how to save all that the next one needs: `keeps` is called when it is time to
-     * save the run. Undefined if the run cannot go on from this pass. `pieces` were collected before.
+     * Reports the end of a pass. If a checkpoint is due, `keeps` is called. It returns all that the next pass needs, or
+     * undefined if the run cannot resume from this pass. Any `pieces` must have been gathered by `collect`.
      */
     passed(
       keeps: () =>
@@ -217,7 +217,7 @@ export type ScheduleContext<Options, State> = Context<Options> &
         | undefined,
     ): void;
     /**
-     * Duration of the push whose partial is being pulled, in ms. For sharing work out by measured cost: use it only
+     * Duration of the push whose partial is being pulled, in ms. For balancing work by measured cost: use it only
      * if the result does not depend on which worker does which work.
      */
     pushMs(worker: number): number;
@@ -232,17 +232,16 @@ export type PartitionWork = { readonly partition: number; readonly clock: number
 export type Program<Options, Work, State, ScheduleState = unknown, Partial = unknown> = {
   readonly name: string;
   /**
-   * True: of several hosts, each holds only the rows of its own partitions, which the program reads by `ctx.rows`
-   * and similar functions. Otherwise every host holds all rows, in `ctx.data.blocks`. Ratings lie on every host in
-   * any case.
+   * If true, each host holds only the rows of its own partitions, and the program reads them with `ctx.rows` and
+   * similar functions. Otherwise every host holds all rows, in `ctx.data.blocks`. Ratings are always on every host.
    */
   readonly spread?: boolean;
   tables(setup: Setup<Options>): readonly TableSpec[];
   buffers?(setup: Setup<Options>): readonly BufferSpec[];
   /**
-   * For programs with `schedule`: state that is spread over the hosts, by name the number of its pieces. A piece has a
-   * number that is the same everywhere, and a place of its own on each host that has it (`ctx.pieces`). So N hosts hold
-   * N times the state of one.
+   * For programs with `schedule`: declares state that is spread over the hosts, as a map from a name to its number of
+   * pieces. A piece has the same number on all hosts, but uses memory only on hosts that hold it (`ctx.pieces`). So N
+   * hosts can hold N times as much state as one.
    */
   pieces?(setup: Setup<Options>): Readonly<Record<string, number>>;
   /** Bytes of deltas that one push may write; default: every dense table once, and 1 MiB. */
@@ -250,7 +249,7 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
   /** Bytes of `ctx.scratch`, for each thread that uses it; default 20 MiB. */
   scratchBytes?(setup: Setup<Options>): number;
   /**
-   * First values of `ctx.own`, the state that a partition keeps from push to push: typed arrays by name. It moves with
+   * Initial values of `ctx.own`, the named typed arrays that a partition keeps between pushes. This state moves with
    * its partition to another thread, and is saved with the run. `rows`: number of rows of the partition.
    *
    *     own: ({ data }) => ({ u: new Float64Array(data.columns) }),
@@ -259,14 +258,14 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
     setup: Setup<Options>,
     part: { readonly partition: number; readonly rows: number },
   ): OwnState;
-  /** Private state of one worker, made before its first push, and again when a saved run goes on. */
+  /** Private state of one worker, made before its first push, and again when a saved run resumes. */
   start(ctx: Context<Options> & OwnRows & { readonly worker: number }): State;
   /** Declares rows that the next push reads, of tables with access `rows`. Called before the runtime waits for the rows. */
   reads?(ctx: PushContext<Options, State>, work: Work): Reads;
   /**
    * Names rows of tables with access `rows` that a later push will read: if other hosts own them, they are fetched
-   * while this push computes. A hint: nothing waits for it, and it is dropped when `limits.prefetchesMax` are under
-   * way. Called after `reads`; the numbers are copied at once.
+   * while this push computes. This is only a hint: nothing waits for it, and it is dropped if `limits.prefetchesMax`
+   * fetches are already pending. Called after `reads`; the row numbers are copied at once.
    */
   prefetch?(ctx: PushContext<Options, State>, work: Work): Reads;
   push(ctx: PushContext<Options, State>, work: Work): Partial;
@@ -288,25 +287,25 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
   /** Length of a data-parallel run in clocks (programs without `schedule`); default: a clock a pass, with `passes`. */
   clocks?(setup: Setup<Options>): number;
   /**
-   * Clocks of a pass: each visits its part of the rows (`ctx.rows`). A data-parallel run that is asked to end early
+   * Clocks per pass; each visits a slice of the rows (`ctx.rows`). A data-parallel run that is asked to end early
    * (SIGTERM, --deadline) ends after a whole number of passes; without this function it stops without a result.
    */
   passClocks?(setup: Setup<Options>): number;
   /**
    * For programs without `schedule` and with `passClocks`: the buffers that a run needs, besides its tables and `own`,
-   * to go on after any pass. Workers then begin with the state that `start` makes, at a clock other than 0.
-   * On several hosts all must have the same in these buffers. Undefined if the run cannot go on.
+   * to resume after any pass. Workers then begin with the state that `start` makes, at a clock other than 0.
+   * These buffers must have the same contents on all hosts. Undefined if the run cannot be resumed.
    */
   keeps?(setup: Setup<Options>): Parts | undefined;
-  /** True if a run may go on with another number of partitions; by default it may not. */
+  /** True if a saved run may resume with a different number of partitions. Default: false. */
   anyPartitions?(setup: Setup<Options>): boolean;
   /** True if the schedule reads `ctx.ending`, so that an early end gives a result. */
   readonly endsEarly?: boolean;
   /** State of the scheduler, made before the first schedule. */
   startSchedule?(ctx: Context<Options>): ScheduleState;
   /**
-   * The next updates: work w for worker w, numbered through all hosts. Undefined: nothing for now; the run ends
-   * when nothing is in flight any more.
+   * The next updates: element w is the work for worker w, counted over all hosts. Undefined if there is nothing to
+   * schedule; the run ends when nothing is in flight either.
    */
   schedule?(ctx: ScheduleContext<Options, ScheduleState>): readonly Work[] | undefined;
   /** Folds the partial results in, in worker order, before the next schedule. */
@@ -314,14 +313,14 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
   /**
    * Number of clocks that may be scheduled ahead of the one that is pulled next; default 0: each clock is pulled
    * before the next is scheduled. Clocks are pulled in order. A push may then read tables that are up to that many
-   * clocks old, as a copy that no fold disturbs (rows of one clock may reach another host one after the other).
-   * Buffers and tables written in place have no copies, so a program with a pipeline gives each clock in flight a
-   * place of its own.
+   * clocks old, from a snapshot that no fold changes (though one clock's rows may reach another host one by one).
+   * Buffers and tables written in place have no copies, so a pipelined program must give each clock in flight
+   * its own region of them.
    */
   pipeline?(setup: Setup<Options>): number;
   /**
-   * The reason why two items that `ctx.began` names may not be in flight at once; undefined when they may. For
-   * --audit: it must follow from the data, not from the schedule's own records.
+   * For --audit: returns why two items passed to `ctx.began` must not be in flight together, or undefined if they may.
+   * Decide this from the data, not from the schedule's own records.
    */
   conflict?(ctx: ScheduleContext<Options, ScheduleState>, a: number, b: number): string | undefined;
 };
@@ -340,7 +339,7 @@ export function defineProgram<O, W, S, R = unknown, P = unknown>(
 /** Exports of a user's program module. */
 export type ProgramModule = {
   readonly program: AnyProgram;
-  /** Default samples. */
+  /** The kind of data that the program reads. Default: `samples`. */
   readonly input?: Dataset['kind'];
   /** The program's own kernel module (.wasm), relative to the module. */
   readonly kernels?: string;

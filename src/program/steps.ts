@@ -58,7 +58,7 @@ function totalOf(lists: Answers): Float64Array {
 }
 
 /**
- * The functions of a program whose schedule learns from sums over all rows: `sums` has the functions for them. The
+ * Builds a program whose schedule needs only sums over all rows. `sums` has a function for each kind of sum. The
  * result has the same bits on any number of threads and hosts.
  *
  *     ...sumwise({

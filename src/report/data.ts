@@ -1,12 +1,12 @@
-// The data of the figures as text: one number in each line.
+// Exports the data of the figures as CSV or JSON, with one record per data point.
 import { csvCell } from '../data/written/csv.ts';
 import type { Shown } from './page.ts';
 
-/** Removes digits that only rounding has produced. */
+/** Rounds to 9 significant digits, which removes floating-point noise. */
 const plain = (value: string | number) =>
   typeof value === 'string' ? value : Number(value.toPrecision(9));
 
-/** CSV, or JSON if the file's name ends so. */
+/** CSV, or JSON if the file's name ends in .json. */
 export function dataText(all: readonly Shown[], file: string): string {
   const rows = all.flatMap(({ figure, drawn }) =>
     drawn instanceof Error

@@ -1,7 +1,7 @@
 // A figure of the report: its claim, the runs that decide it, and their drawing.
 import type { Results, Run } from './run.ts';
 
-/** Size of the report. */
+/** Settings that determine how much the report runs, and where its inputs are. */
 export type Extent = {
   readonly quick: boolean;
   readonly seeds: readonly number[];
@@ -52,7 +52,7 @@ export type Chart = {
 export type Drawn = {
   /** A short sentence computed from the data, without its full stop. */
   readonly finding: string;
-  /** Further numbers: the spread over seeds, and the values that were compared. */
+  /** Supporting text: the spread over seeds, and the values that were compared. */
   readonly detail: string;
   readonly isShown: boolean;
   readonly charts: readonly Chart[];
@@ -63,9 +63,9 @@ export type Figure = {
   readonly claim: string;
   /** Condition for the verdict "shown": `essp needs at most 0.8 of the time`. */
   readonly rule: string;
-  /** Kind of the figure's numbers, to distinguish time on this machine from that of simulated hosts. */
+  /** What the figure measures: simulated time, time on this machine, or counts. */
   readonly measure: 'virtual time' | 'real time' | 'counts';
-  /** One line; the command of the first run follows it. */
+  /** A one-line description of the experiment. The page prints the first run's command below it. */
   readonly method: string;
   /** The differences between the commands of its runs. */
   readonly varied: string;
@@ -74,7 +74,7 @@ export type Figure = {
   draw(results: Results): Drawn;
 };
 
-/** The words of a command line that has no path in it. */
+/** Splits a command line at spaces. Not for paths, which may contain spaces. */
 export const words = (text: string): readonly string[] => text.split(' ');
 
 /** `1 to 5`, `1 and 2`, `1`. */

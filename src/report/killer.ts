@@ -1,5 +1,5 @@
-// Carries out a command line as a user types it, and notes when each line of its output came. Its host processes may be
-// killed on the way.
+// Runs a command line in its own process, as a user would, and timestamps its output lines. It can kill host processes
+// during the run.
 import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -9,7 +9,7 @@ import { createInterface } from 'node:readline';
 import { SystemError } from '../base/errors.ts';
 import type { Line } from './run.ts';
 
-/** Processes that `pid` has started; none where the system does not say it. */
+/** The child processes of `pid`; empty if neither /proc nor pgrep is available. */
 export function childrenOf(pid: number): readonly number[] {
   const path = `/proc/${pid}/task/${pid}/children`;
   const list = existsSync(path)
@@ -19,9 +19,9 @@ export function childrenOf(pid: number): readonly number[] {
 }
 
 /**
- * Starts `words` with Node.js, with its checkpoint in a temporary folder. After each of the passes `kills`, one of
- * its host processes is killed, each time the next one. Lines have the seconds since the start. @throws its error, or
- * why no process can be killed here
+ * Runs Node.js with the arguments `words`, with the checkpoint in a temporary folder. After each pass listed in
+ * `kills`, it kills a host process, taking the hosts in turn. If `kills` is given, lines get `sinceStart`, in seconds.
+ * @throws the run's error, or an error if no host process is found
  */
 export async function runAsTyped(
   words: readonly string[],
@@ -39,7 +39,7 @@ export async function runAsTyped(
     const ended = new Promise<number | null>((resolve, reject) => {
       child.on('error', reject).on('close', resolve);
     });
-    // A stop rejects this promise while lines are still read.
+    // An abort rejects this promise before it is awaited; avoid an unhandled rejection.
     ended.catch(() => undefined);
     for await (const text of createInterface({ input: child.stdout })) {
       if (!text.startsWith('{')) continue;

@@ -1,5 +1,5 @@
-// Runs without time measurement, in a process that keeps its compiled code from one run to the next, which halves
-// their time. The other end is src/cli/commands/report-lane.ts.
+// Executes untimed runs in a long-lived process. Reusing its compiled code halves the time per run.
+// The other end is src/cli/commands/report-lane.ts.
 import { fork, type ChildProcess } from 'node:child_process';
 import { fromFault, type Fault } from '../base/errors.ts';
 import { hostFlags } from '../launcher/fork-host.ts';
@@ -17,7 +17,7 @@ export class Lane {
   /** Ends the current run. */
   #end: (answer: FromLane) => void = () => undefined;
 
-  /** The output of the command line with --json. `signal` ends the process. @throws the error of the run */
+  /** Runs a command line with --json; returns its output. `signal` kills the process. @throws the run's error */
   run(args: readonly string[], signal: AbortSignal): Promise<string> {
     const child = (this.#process ??= this.#start());
     const stop = () => void child.kill('SIGKILL');

@@ -21,7 +21,7 @@ type Facts = {
   readonly runs: number;
 };
 
-/** Classes of the outcomes. */
+/** CSS class of each outcome. */
 const classOf = { shown: 'yes', 'not shown': 'no', 'no data': 'open' } as const;
 type Outcome = keyof typeof classOf;
 
@@ -43,13 +43,13 @@ function chip(shown: Shown): string {
   return `<span class="chip ${classOf[outcome]}">${outcome}</span>`;
 }
 
-/** Shortens paths of the package's examples to those within the package. */
+/** Makes paths of the package's examples relative to the package. */
 const portable = (word: string) =>
   word.replace(/^.*[\\/](?=(examples[\\/]data|build[\\/]examples)[\\/])/, '');
 const portableWords = (text: string) =>
   text.replace(/(?<=^|\s)\S*[\\/](?=(examples[\\/]data|build[\\/]examples)[\\/])/g, '');
 
-/** A command that wraps only between its options, and after the line with its hosts. */
+/** A run's command as HTML. It wraps only between options, and always breaks after `--`. */
 function commandOf({ args }: Run): string {
   const words = args.map((word) => shellText(portable(word)));
   const parts = words.reduce<string[][]>(

@@ -63,7 +63,7 @@ export async function makeReport(options: ReportOptions): Promise<{
   const runs = [
     ...new Map(all.flatMap((figure) => figure.runs).map((run) => [keyOf(run), run])).values(),
   ];
-  // Nothing else runs beside timed runs.
+  // Untimed runs execute in parallel, so they count for less in the progress.
   const weightOf = (cost: number, timed: unknown) => (timed === undefined ? cost / threads : cost);
   const total = runs.reduce((sum, { cost, timed }) => sum + weightOf(cost, timed), 0);
   let [done, work] = [0, 0];

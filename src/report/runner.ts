@@ -1,5 +1,5 @@
 // Carries out the runs of the report by their command lines: timed ones one after the other, as a user would start
-// them; the others in as many lanes as there are cores.
+// them; the others in parallel, one per core.
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { SystemError } from '../base/errors.ts';
@@ -18,7 +18,7 @@ type RunnerOptions = {
   onRun(run: Run, done: boolean): void;
 };
 
-/** Timed runs between two measurements of the machine. */
+/** The machine's limits are measured again after this many timed runs. */
 const runsBetween = 6;
 
 const cli = new URL('./cli.js', import.meta.url);
@@ -50,7 +50,7 @@ async function linesOf(
   }
 }
 
-/** Carries out different runs. Never rejects: reading a missing result throws the reason. */
+/** Carries out the runs, which must be distinct. Never rejects: reading a missing result throws the reason. */
 export async function carryOut(
   runs: readonly Run[],
   { lanes, signal, onRun }: RunnerOptions,
@@ -79,7 +79,7 @@ export async function carryOut(
   await Promise.all(Array.from({ length: lanes }, inLane));
   for (const [i, run] of runs.filter(({ timed }) => timed !== undefined).entries()) {
     if (i % runsBetween === 0 && !signal.aborted) {
-      // A figure that needs a measurement reports that it is missing.
+      // Ignore a failure here: a figure that needs the measurement reports that it is missing.
       const found = await measureLimits().catch(() => undefined);
       if (found) machine.push(found);
     }

@@ -30,8 +30,8 @@ function heightAt(course: readonly Point[], x: number): number {
 const places = 60;
 
 /**
- * Combines the curves of several seeds: at their points if these are alike, else at evenly spaced places up to where
- * half of them have ended. On a logarithmic axis lines between points are straight.
+ * Combines the curves of several seeds. Curves with the same x values are combined point by point. Others are
+ * resampled evenly, up to the median of their end points. With `isLogarithmic`, y is interpolated on a log scale.
  */
 export function together(
   courses: readonly (readonly Point[])[],

@@ -1,5 +1,5 @@
-// Methods of an actor that the supervisor calls over comlink. One call takes part in one run. Meanwhile the thread is
-// busy, and the supervisor reaches it through the shared control words only.
+// Methods of an actor that the supervisor calls over comlink. A call of `run` lasts for a whole run. During it the
+// thread is busy, and the supervisor can reach it only through the shared control words.
 import { assert } from '../base/assert.ts';
 import { SystemError, toFault, type Fault } from '../base/errors.ts';
 import { openArena } from '../memory/arena.ts';
@@ -36,7 +36,7 @@ export type Boot = {
   readonly thread: number;
   /** Meter of the actor's thread, in a profiled run. */
   readonly meter?: ThreadMeter;
-  /** Hands a state of the run to the supervisor. */
+  /** Hands a checkpoint state to the supervisor for saving. */
   readonly keep?: (kept: Kept) => void;
   readonly file?: (filing: Filing) => void;
 };
@@ -49,7 +49,7 @@ export type Outcome<T> =
 export type Actor<Summary> = {
   run(plan: RunPlan, userModule: WebAssembly.Module | undefined): Promise<Outcome<Summary>>;
 };
-/** Tasks that a worker runs between runs; only the sender of a task knows its meaning. */
+/** Lets a worker carry out tasks between runs. A task is opaque to the runtime. */
 export type Helper = {
   /** Answers when the thread is up. */
   ready(): Promise<Outcome<true>>;

@@ -1,7 +1,7 @@
 // Adaptive staleness: the number of clocks that a reader's values may lag is adjusted during the run. The bound is
 // the reader's own (freshness.ts), so every worker adapts by itself, within a user's bound.
 //
-//   waits for more than a tenth of its time   → one clock more   (it stands still for stragglers)
+//   waits for more than a tenth of its time   → one clock more   (stragglers are holding it up)
 //   waits for less than a fiftieth, for long  → one clock less   (fresher values converge faster)
 import { assert } from '../base/assert.ts';
 
@@ -12,7 +12,7 @@ export type Adjustment = {
   readonly clock: number;
   readonly from: number;
   readonly to: number;
-  /** Share of the examined clocks' time that the reader waited. */
+  /** Share of the time that the reader spent waiting, over the last window of clocks. */
   readonly waited: number;
 };
 

@@ -26,7 +26,7 @@ export type Breach = {
   readonly seen: number;
 };
 
-/** The first worker whose promised updates the read at `clock` lacks. */
+/** Checks a read against its bound. Returns a breach for the first worker whose required updates are missing. */
 export function audit(
   policy: Policy,
   read: { readonly worker: number; readonly clock: number; readonly ledger: ArrayLike<number> },

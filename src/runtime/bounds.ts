@@ -1,5 +1,5 @@
-// Bounds checks of kernels, for --check and simulations: a function of a program that may call kernels runs alone on
-// its host, and afterwards all of the program's memory is checked.
+// Bounds checks of kernels, for --check and simulations. Only one of a program's functions runs on a host at a time,
+// and after each, all of the program's memory is checked.
 //
 //   tables, buffers, scratch    have guards around them, filled once
 //   rows that a push reads      are copied between guards, and the copy must not change
@@ -24,15 +24,15 @@ import { ledgerTable } from './plan.ts';
 import { scratchOf } from './scratch.ts';
 
 type Named = Place & { readonly name: string };
-/** A place that a push reads, with a copy of its content. */
+/** A memory region that a push reads, with a copy of its content. */
 type Copy = Named & { readonly table: TablePlan; content: Uint8Array };
-/** A guarded place for deltas of a table's rows; `target` is their address in the log. */
+/** A guarded region for deltas of a table's rows; `target` is their address in the log. */
 type Delta = Named & { readonly table: TablePlan; readonly target: number };
 
 export type Bounds = {
   /** Memory for the rows that a push reads of a table; undefined if a run is not checked. */
   readonly room?: (table: TablePlan) => Room;
-  /** The log with guarded places for deltas. */
+  /** Wraps a log so that deltas are first written to guarded regions. */
   guard(log: DeltaLog): DeltaLog;
   /** Copies the deltas so far into the log, so that they can be folded while a function of the program runs. */
   settle(): void;
@@ -53,7 +53,7 @@ function beside({ name, bytes }: Named, breach: NonNullable<ReturnType<typeof br
   return new SystemError('ERR_PROGRAM', `${what}, which has ${bytes} bytes\n${remedy}`);
 }
 
-/** @throws ERR_PROGRAM if a kernel wrote beside `place` */
+/** @throws ERR_PROGRAM if a kernel wrote into the guards around `place` */
 function checkFence(arena: Arena, place: Named): void {
   const breach = breachOf(arena, place);
   if (breach === undefined) return;
@@ -103,7 +103,7 @@ function checkConstants({ u8 }: Arena, before: Uint8Array): void {
   throw new SystemError('ERR_PROGRAM', `${what}\n${remedy}`);
 }
 
-/** Places that last as long as the run. */
+/** The guarded regions that exist for the whole run. */
 function lastingOf(stage: Stage): Named[] {
   const { buffers, bufferBytes, tables, ownBuffers, pieces } = stage.plan;
   const declared = tables.filter(({ name, cache }) => name !== ledgerTable && !cache);
@@ -124,7 +124,7 @@ function lastingOf(stage: Stage): Named[] {
   ];
 }
 
-/** `log` with its deltas written elsewhere: `place` returns the address for each delta. */
+/** Wraps `log` to redirect its deltas: `place` returns the address for each delta. */
 function placedLog(
   log: DeltaLog,
   place: (table: TablePlan, rows: string, target: number, bytes: number) => number,

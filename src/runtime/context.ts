@@ -22,7 +22,7 @@ import { openSpread } from './spaces.ts';
 import type { Filing, Kept } from '../program/passes.ts';
 import type { AnyProgram, Context } from '../program/program.ts';
 
-/** Context of an actor's loop: its thread's place in the host, and the plan. */
+/** Context of an actor's loop: its thread's number, the host's shared resources, and the plan. */
 export type Ground = {
   readonly thread: number;
   readonly arena: Arena;
@@ -36,7 +36,7 @@ export type Ground = {
   readonly tape?: WorkerTape;
   /** Receives the states of a run that are to be saved. */
   readonly keep?: (kept: Kept) => void;
-  /** Has the supervisor write or read parts of a state; absent on hosts without threads. See Control.filed. */
+  /** Asks the supervisor to write or read parts of a state; absent on hosts without threads. See Control.filed. */
   readonly file?: (filing: Filing) => void;
   /** For a run that is watched. */
   readonly gauge?: Gauge;
@@ -53,7 +53,7 @@ export type Stage = Ground & {
   readonly desks?: readonly Desk[];
 };
 
-/** Tools with which this thread folds. */
+/** The memory and kernels that this thread uses for folding. */
 export function foldPlaceOf(stage: Ground): FoldPlace {
   const { arena, kernels, userKernels } = stage;
   return {
@@ -67,7 +67,7 @@ export function foldPlaceOf(stage: Ground): FoldPlace {
   };
 }
 
-/** A value for every table of the plan, also for tables that are created later. */
+/** Returns a getter for a list with one value per table. The list grows when tables are created later. */
 export function perTable<T>(plan: RunPlan, make: (table: TablePlan) => T): () => readonly T[] {
   const made: T[] = [];
   return () => {
@@ -86,14 +86,14 @@ export function cachesOf({ arena, plan }: Ground): () => readonly (Cached | unde
   });
 }
 
-/** Facts about its run that a program gets, before it starts and at a barrier. */
+/** The `Setup` that a program receives, before it starts and in `barrier`. */
 export function setupOf(plan: RunPlan) {
   const { options, data, partitions, seed, cluster } = plan;
   const workers = cluster?.workers ?? plan.workers;
   return { options, data, partitions, seed, workers, hosts: hostsOf(plan) };
 }
 
-/** The part that all functions of a program share. */
+/** Builds the part of the context that all functions of a program share. */
 export function makeContext(
   stage: Stage,
   clockNow: () => number,

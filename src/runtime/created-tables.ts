@@ -49,7 +49,7 @@ function misuse(name: string, found: string): SystemError {
   return new SystemError('ERR_PROGRAM', `table "${name}": ${rule}, ${found}`);
 }
 
-/** The directory as workers and the mailbox write it: entries by their number, and who has called createTable. */
+/** The directory as workers and the mailbox write it: its entries, and which workers have created each table. */
 function openDirectory(place: Place) {
   const { i32, u8 } = place.arena;
   const head = place.plan.created / 4;
@@ -67,7 +67,7 @@ function openDirectory(place: Place) {
     noteCall(index: number, worker: number): void {
       i32[wordsOf(index) + 1 + (worker >>> 5)]! |= 1 << (worker & 31);
     },
-    /** Under the lock: adds an entry behind the others. @throws ERR_LIMIT if it is too long */
+    /** Appends an entry; the caller must hold the lock. @throws ERR_LIMIT if it is too long */
     add(entry: Entry): void {
       const index = count();
       const json = new TextEncoder().encode(JSON.stringify(entry));
@@ -89,7 +89,7 @@ export function openCreatedTables(stage: Ground) {
   const { arena, plan, control, lock, thread } = stage;
   const directory = openDirectory(stage);
 
-  /** Under the lock. @throws ERR_PROGRAM if a worker of this host has finished `clock` without the table */
+  /** Needs the lock. @throws ERR_PROGRAM if a worker of this host has finished `clock` without the table */
   const append = (spec: TableSpec, clock: number): number => {
     const index = directory.count();
     const known = plan.planned + index;

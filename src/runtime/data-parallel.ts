@@ -1,4 +1,4 @@
-// A worker of a data-parallel program, step by step (loop.ts).
+// The loop of a worker in a data-parallel program, as a generator (loop.ts).
 //
 // Two ways to fold:
 //   lock-step (every table bsp)   push all ─ gate ─ every worker folds its share of the rows of ALL
@@ -117,8 +117,9 @@ function sampleLogs({ arena, plan }: Stage, own: Range): number {
 }
 
 /**
- * Number of clocks of the run: all of the program's, or fewer if the program is done, is asked to end early, or rests
- * to be saved. Worker 0 of rank 0 sets the last clock, so far ahead that every other worker learns of it in time.
+ * Decides how many clocks the run has. It ends before the program's last clock if the program is done, if an early end
+ * is requested, or to pause for a checkpoint. Worker 0 of rank 0 sets the last clock, far enough ahead that every other
+ * worker learns of it in time.
  */
 function openLength(stage: Stage, isDone: () => boolean) {
   const { plan, control, program, thread, nowMs } = stage;
@@ -152,7 +153,7 @@ function openLength(stage: Stage, isDone: () => boolean) {
   };
 }
 
-/** All clocks of a worker; its summary is complete when the generator ends or is stopped. */
+/** A worker's loop over all clocks. Its summary is complete when the generator ends or is stopped. */
 export function dataParallelWorker(stage: Stage): Loop<WorkerSummary> {
   const { plan, control, thread: worker, nowMs } = stage;
   const pusher = openPusher(stage);

@@ -1,7 +1,7 @@
 // The gate in front of a push: waits until the rows that the push will read are as fresh as its bound promises. With
 // other hosts, three things must be fresh: the clocks of this host's workers, this host's own rows, and its cached
-// rows of other hosts. Rows that are not cached, or are too old without eager pushes, are requested through the
-// mailbox.
+// rows of other hosts. A row is requested through the mailbox if it is not cached, or if it is too old and its
+// owner does not send updates eagerly.
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
 import { ringAt } from '../memory/layout.ts';
@@ -26,7 +26,7 @@ export type Gate = {
   isAnswered(): boolean;
   /** Asks for rows that pushes from `clock` on will read, without waiting. */
   prefetch(clock: number, reads: Reads): void;
-  /** Number of every writer's clocks that the rows contain if a push reads them now. */
+  /** How many clocks of the slowest writer the rows contain, if a push reads them now. */
   seen(reads: Reads): number;
   /** True if the pushes of `clock` see all clocks before it. */
   isBarrier(clock: number): boolean;
@@ -73,8 +73,8 @@ const none: Rows = { at: 0, count: 0 };
 type Missing = Rows & { readonly prefetch: number };
 
 /**
- * Picks rows that other hosts own and that contain fewer than `needed` clocks. Their list stays in memory until the
- * rows have arrived. Returns undefined if no row is picked, or all prefetches are in use.
+ * Picks rows that other hosts own and that contain fewer than `needed` clocks. The list of rows stays allocated until
+ * they have arrived. Returns undefined if no row is picked, or all prefetches are in use.
  */
 function openPicker(stage: Stage, cluster: ClusterPlan, caches: Caches) {
   const { arena, control, thread, lock } = stage;
@@ -158,7 +158,7 @@ function openAsking({ arena, control, thread }: Stage) {
   };
 }
 
-/** Tells which clocks of a program are barriers: clocks that it names, and the first one after a state was restored. */
+/** Tells whether a clock is a barrier: the program's `barrier` says so, or it is the first clock after resuming. */
 function openBarriers(stage: Stage, setup: ReturnType<typeof setupOf>) {
   const { program, plan } = stage;
   const first = plan.resume === undefined ? -1 : firstClock(stage);
@@ -172,7 +172,7 @@ function openBarriers(stage: Stage, setup: ReturnType<typeof setupOf>) {
 /** Number of clocks that a cached row must contain; 0 with eager pushes, where a row that has arrived stays fresh. */
 const neededOf = (plan: RunPlan, required: number) => (isEager(plan) ? 0 : Math.max(0, required));
 
-/** The bound of a push: its table's bound, or less if the table adapts itself or the clock is a barrier. */
+/** The bound of a push: its table's bound, or a tighter one with adaptive staleness or at a barrier. */
 function openBound({ events, tape }: Stage, policy: Policy, isBarrier: Gate['isBarrier']) {
   const adaptive =
     policy.consistency === 'auto' ? new AdaptiveStaleness(policy.staleness) : undefined;
@@ -197,10 +197,10 @@ function openBound({ events, tape }: Stage, policy: Policy, isBarrier: Gate['isB
   };
 }
 
-/** Tells how old the rows of other hosts are that a push reads. */
+/** Checks the freshness of the remote rows that a push reads. */
 function openAges({ arena, control, kernels, plan }: Stage, pins: ReturnType<typeof openPins>) {
   const eager = isEager(plan);
-  /** Number of clocks that the oldest row contains, of the rows of other hosts that a push reads. */
+  /** Number of clocks contained in the stalest remote row that the push reads. */
   const oldestOf = (
     { replicas, ...place }: ClusterPlan,
     { id, name, rows }: TablePlan,

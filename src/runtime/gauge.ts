@@ -1,7 +1,7 @@
-// State that a thread of a watched run writes down while it runs, for the supervisor to read: the thread itself
-// cannot answer while it computes. Other runs have no gauges.
+// Counters in shared memory that a thread updates and the supervisor reads, because a thread cannot answer calls while
+// it computes. Only watched runs have gauges.
 //
-//   cell 0   milliseconds waited, in waits that are over
+//   cell 0   milliseconds spent in completed waits
 //        1   1: the supervisor wants a sample of the rows that the next push changes
 //        2   rows in the sample
 //       16   lagCells counters: reads by the number of clocks they lagged; the last counts all longer lags
@@ -14,13 +14,13 @@ import type { TablePlan } from '../tables/table.ts';
 const [waitedCell, wantedCell, countCell, lagsCell] = [0, 1, 2, 16] as const;
 const lagCells = 32;
 const sampleCell = lagsCell + lagCells;
-/** Most rows in a sample; a push that changes more rows is sampled evenly. */
+/** Maximum number of rows in a sample; a push that changes more rows is sampled evenly. */
 const sampleRows = 256;
-/** Most log records that are examined for a sample: a push may change rows one by one. */
+/** Maximum number of log records examined for a sample: a push may change rows one by one. */
 const sampleRecords = 4096;
 const gaugeBytes = Math.ceil((sampleCell + 2 * sampleRows) / 16) * 64;
 
-/** Memory for the gauges of `threads` threads; returns its place. */
+/** Allocates the gauges of `threads` threads; returns their address. */
 export function allocateGauges(arena: Arena, threads: number): number {
   const at = arena.allocate(threads * gaugeBytes);
   arena.clear(at, threads * gaugeBytes);
@@ -31,7 +31,7 @@ export type Gauge = ReturnType<typeof openGauge>;
 
 type Run = { readonly at: number; readonly rows: Int32Array | undefined; readonly count: number };
 
-/** Rows that a log changes, in runs. */
+/** The rows that a log changes, as one range or list per log record. */
 function runsOf(log: DeltaLog, tables: readonly TablePlan[], i32: Int32Array) {
   const runs: (Run & { readonly table: number })[] = [];
   let total = 0;
@@ -89,7 +89,7 @@ export type GaugeReading = {
   readonly changed: Int32Array;
 };
 
-/** The present state of a thread's gauge; asks for another sample. */
+/** Reads a thread's gauge, and requests the next sample. */
 export function readGauge({ i32 }: Arena, gaugesAt: number, thread: number): GaugeReading {
   const at = (gaugesAt + thread * gaugeBytes) / 4;
   const isFresh = Atomics.load(i32, at + wantedCell) === 0;

@@ -1,9 +1,9 @@
-// Promise callbacks that a program has started without waiting for them: they run when its thread is free. Tables
-// refuse their changes, since nothing would read them.
+// Handles promise callbacks that a program has left pending. They run only after the run, when the thread is free.
+// Tables reject changes from them, since nothing would read those changes.
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { SystemError } from '../base/errors.ts';
 
-/** Runs the callbacks that are due. @throws the first error of the library that a callback has caused */
+/** Runs the callbacks that are due. @throws the first SystemError that a callback has caused */
 export async function endCallbacks(): Promise<void> {
   let found: SystemError | undefined;
   const onRejection = (reason: unknown) => {
@@ -11,7 +11,7 @@ export async function endCallbacks(): Promise<void> {
       found ??= reason;
       return;
     }
-    // An error that is not the library's ends the thread, like any unhandled rejection, but only after its answer.
+    // Any other error ends the thread, like any unhandled rejection, but only after the thread has sent its result.
     setImmediate(() => {
       throw reason;
     });

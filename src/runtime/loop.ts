@@ -1,14 +1,14 @@
-// An actor's loop, step by step: it yields conditions that it waits for, and computed steps. A thread blocks on it
-// (runLoop); a simulator lets virtual time pass (src/sim).
+// An actor's loop is a generator. It yields conditions to wait for, and notices of finished pushes. A real thread
+// blocks on the conditions (runLoop); the simulator advances virtual time instead (src/sim).
 import { Stopped, type Activity } from '../tables/control.ts';
 import type { Stage } from './context.ts';
 
 export type Step =
   /** In a replay: the next step is inside the table lock. */
   | { readonly kind: 'ready' }
-  /** `until` may take the awaited item, so the loop must go on once `until` has returned true. */
+  /** `until` may consume the awaited item, so the loop must continue as soon as it has returned true. */
   | { readonly kind: 'wait'; readonly why: Activity; readonly until: () => boolean }
-  /** A push is computed: of a partition, or in a scheduled run of a worker. Other threads do not see its deltas yet. */
+  /** A push has finished, but its deltas are not visible yet. In a scheduled run, `partition` is the worker. */
   | { readonly kind: 'pushed'; readonly clock: number; readonly partition: number };
 
 export type Loop<Summary> = {

@@ -31,8 +31,8 @@ export type Report = {
 };
 
 /**
- * Bytes for other hosts, as quadruples [at, space, from, bytes]: `at` is their address on this host, the rest their
- * place in a space (src/runtime/spaces.ts).
+ * Bytes for other hosts, as quadruples [at, space, from, bytes]: `at` is their address on this host; the other three
+ * locate them in a space (src/runtime/spaces.ts).
  */
 export type Shared = {
   readonly kind: 'shared';
@@ -66,7 +66,7 @@ export type Order =
 
 export type Reported = Omit<Report, 'kind'> & { readonly worker: number };
 
-/** `count` row numbers (i32) at `at`, which stay there until the want is granted. */
+/** A request for remote rows: `count` row numbers (i32) at `at`, which stay valid until the request is granted. */
 export type Wanted = {
   readonly id: number;
   readonly table: number;
@@ -87,7 +87,7 @@ export type Event =
 export type Sender<M> = { /** False when the mailbox is full. */ offer(message: M): boolean };
 export type Receiver<M> = { take(): M | undefined };
 
-/** Messages between two loops that share a thread, in place of a ring: they are copied, not encoded. */
+/** A queue that replaces a ring between two loops on the same thread. Messages are copied, not encoded. */
 function handing<M, Taken = M>(): Sender<M> & Receiver<Taken> {
   const waiting: Taken[] = [];
   return {
@@ -96,7 +96,7 @@ function handing<M, Taken = M>(): Sender<M> & Receiver<Taken> {
   };
 }
 
-/** Messages that the scheduler and a worker on one thread hand each other. */
+/** The two queues between the scheduler and a worker that share a thread. */
 export type Desk = {
   readonly inbox: Sender<Assignment> & Receiver<Assignment>;
   readonly reports: Sender<Said> & Receiver<Report>;
@@ -104,7 +104,7 @@ export type Desk = {
 
 export const openDesk = (): Desk => ({ inbox: handing(), reports: handing<Said, Report>() });
 
-/** Typed sending over a ring. A message that is not taken may be dropped. */
+/** A typed sender over a ring. If the ring refuses a message, the caller need not offer it again. */
 export function sender<M>(ring: RingWriter): Sender<M> {
   const encoder = valueEncoder();
   return {
@@ -123,7 +123,7 @@ function checkLength(bytes: number, most: number): void {
   throw new SystemError('ERR_LIMIT', `a message is at most ${most} bytes, got ${bytes}: ${remedy}`);
 }
 
-/** First byte of a piece of a long message: no MessagePack value begins with it. The second is 1 if more follow. */
+/** First byte of each fragment of a long message; MessagePack never uses it. The second byte is 1 if more follow. */
 const pieceMark = 0xc1;
 const pieceBytes = limits.messageBytesMax - 2;
 
@@ -138,12 +138,12 @@ function* piecesOf(message: Uint8Array): Generator<Uint8Array> {
 }
 
 /**
- * Typed sending, in pieces, of messages that may be longer than a record. The caller offers the same message again
- * until it is taken; `wake` tells the reader that a full ring holds a part of the message.
+ * A typed sender that splits long messages into several records. The caller must offer the same message again until
+ * it is taken; `wake` tells the reader that a full ring holds a part of the message.
  */
 export function longSender<M>(ring: RingWriter, wake: () => void): Sender<M> {
   const encoder = valueEncoder();
-  /** Records of the message that is being offered, which the ring has not taken. */
+  /** Records of the current message that the ring has not taken yet. */
   let rest: Uint8Array[] = [];
   return {
     offer(message) {
@@ -161,7 +161,7 @@ export function longSender<M>(ring: RingWriter, wake: () => void): Sender<M> {
 }
 
 /**
- * Typed receiving. Both ends are of the same version, so every decoded record is an M. `wake` tells the writer of a long
+ * A typed receiver. Both ends run the same version, so every decoded record is an M. `wake` tells the writer of a long
  * message that there is room for more of it.
  */
 export function receiver<M>(ring: RingReader, wake?: () => void): Receiver<M> {

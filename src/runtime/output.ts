@@ -7,7 +7,7 @@ import { ringHasRoom } from '../memory/ring.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { Event, Sender } from './messages.ts';
 
-/** Characters of one event; a character has at most 3 bytes. */
+/** Maximum characters per event; a character has at most 3 bytes. */
 const pieceLength = Math.floor(limits.messageBytesMax / 4);
 /** The supervisor empties the ring every few milliseconds. Output waits no longer than this. */
 const patienceMs = 1000;
@@ -15,7 +15,7 @@ const napMs = 5;
 
 type Write = (text: string | Uint8Array, ...rest: unknown[]) => boolean;
 
-/** Catches the output of this thread. `flush` releases a line that has not been ended. */
+/** Catches the output of this thread. `flush` sends a last line that has no newline. */
 export function redirectOutput(
   { arena, ring }: { readonly arena: Arena; readonly ring: number },
   events: Sender<Event>,

@@ -1,5 +1,5 @@
 // Arrays that a program makes for its kernels with `ctx.array`. An array made in a push lasts until the push ends,
-// and its memory serves the next push. All other arrays last as long as the run.
+// and the next push reuses its memory. All other arrays last as long as the run.
 import { SystemError } from '../base/errors.ts';
 import type { Arena } from '../memory/arena.ts';
 import { arrayAt, arrayBytes, type ArrayOf, type ArrayType } from '../memory/arrays.ts';
@@ -9,7 +9,7 @@ export type OwnArrays = {
   make<T extends ArrayType>(type: T, length: number): ArrayOf<T>;
   /** Begins a push: frees the arrays of the last one. */
   nextPush(): void;
-  /** Places in use, with guards around them if `check`. */
+  /** The memory regions in use; they have guards around them if `check`. */
   places(): readonly Place[];
 };
 

@@ -9,7 +9,7 @@ import { sampleRows, type Rows } from '../data/rows/samples.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { OwnRows, OwnState, PartitionedRows } from '../program/program.ts';
 
-/** Some partitions, and part `part` of `parts` of their rows. */
+/** A range of partitions, and slice number `part` out of `parts` slices of their rows. */
 export type Share = { readonly partitions: Range; readonly part: number; readonly parts: number };
 
 /** Rows of a share. A pass takes `parts` clocks, and visits each row in one of them. */

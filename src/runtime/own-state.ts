@@ -17,14 +17,14 @@ type Field = {
   readonly name: string;
   readonly type: ArrayType;
   readonly length: number;
-  /** Byte of the buffer at which the array begins. */
+  /** Byte offset of the array in the buffer. */
   readonly from: number;
 };
 
 /** The fields of a partition, and its bytes [first, last) of the buffer. */
 type PartitionState = Range & { readonly fields: readonly Field[] };
 
-/** By partition. */
+/** Indexed by partition. */
 export type OwnStatePlan = readonly PartitionState[];
 
 function rowsOf({ data, partitions }: Setup<unknown>, partition: number): number {
@@ -35,7 +35,7 @@ function rowsOf({ data, partitions }: Setup<unknown>, partition: number): number
   return last - first;
 }
 
-/** First values of all partitions; undefined if the program keeps nothing. @throws ERR_PROGRAM */
+/** The initial state of each partition; undefined if the program keeps nothing. @throws ERR_PROGRAM */
 export function firstStates(
   program: AnyProgram,
   setup: Setup<unknown>,
@@ -60,7 +60,7 @@ function checked(state: OwnState): OwnState {
   throw new SystemError('ERR_PROGRAM', `own: "${wrong}" must be a ${types}`);
 }
 
-/** Places of the arrays in the buffer. */
+/** Lays the arrays out in the buffer. */
 export function planStates(states: readonly OwnState[]): OwnStatePlan {
   let end = 0;
   return states.map((state) => {
@@ -107,7 +107,7 @@ export function openOwnState(
   };
 }
 
-/** Writes the first values. */
+/** Copies the initial values into the buffer. */
 export function fillStates(
   arena: Pick<Arena, 'memory'>,
   placed: Placed,
@@ -120,7 +120,7 @@ export function fillStates(
   });
 }
 
-/** State for workers with several partitions: reading a field throws an error that names the way to each state. */
+/** Stand-in for `ctx.own` in scheduled programs. Reading a field throws an error that says what to use instead. */
 export function stateOfNone({ ownState = [] }: Pick<Placed, 'ownState'>): OwnState {
   const names = ownState[0]?.fields.map(({ name }) => name) ?? [];
   const get = (name: string) => () => {

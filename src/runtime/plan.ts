@@ -1,5 +1,5 @@
 // The plan of a run: everything a thread needs to take part, as plain data. The supervisor makes it
-// once; actors receive it by structured clone, the big things behind it are in shared memory.
+// once, and actors receive it by structured clone. Large data stays in shared memory.
 import { assert } from '../base/assert.ts';
 import { limits } from '../base/limits.ts';
 import { SystemError, toFault, withPlace } from '../base/errors.ts';
@@ -30,7 +30,7 @@ export type ProgramSource =
   | { readonly builtIn: string }
   | {
       readonly url: string;
-      /** The part of the program that is meant; absent: the program itself. */
+      /** Selects the program's scorer or reader instead of the program itself. */
       readonly part?: 'scorer' | 'reader';
     };
 
@@ -41,19 +41,19 @@ export type RunPlan = {
   readonly options: unknown;
   readonly data: Dataset;
   readonly workers: number;
-  /** Number of the scheduler among the actors of its host: it follows all worker threads, also idle ones. */
+  /** The scheduler's thread number on its host. It comes after all worker threads, including idle ones. */
   readonly scheduler: number;
   readonly partitions: number;
   readonly seed: number;
   readonly policy: Policy;
   readonly audit: boolean;
-  /** Kernels run within bounds: see bounds.ts. */
+  /** True to check the kernels' memory bounds: see bounds.ts. */
   readonly check?: boolean;
   /** The state of an earlier run that this one resumes. */
   readonly resume?: Kept | undefined;
-  /** Least time between two saved states; absent: none are saved. */
+  /** Minimum time between two checkpoints; if absent, none are saved. */
   readonly keepEveryMs?: number | undefined;
-  /** Bytes above which spread state is saved by the hosts that have it; absent: it never is. */
+  /** Spread state larger than this many bytes is saved to files by the hosts that hold it. If absent, it never is. */
   readonly filedFrom?: number | undefined;
   /** A planted bug, for the tests of the auditor: reads start one clock too early. */
   readonly canary: 'early-read' | undefined;
@@ -72,7 +72,7 @@ export type RunPlan = {
   readonly ownState: OwnStatePlan | undefined;
   /** Private memory of threads: see scratch.ts. `bytes` is the size of the part that a program uses. */
   readonly scratch: { readonly at: number; readonly bytes: number };
-  /** Buffers outside the data: in a checked run they have guards. */
+  /** Names of the buffers that the run allocated itself. In a checked run they have guards. */
   readonly ownBuffers: readonly string[];
   /**
    * Delta logs of this host's partitions. In a scheduled run: delta logs of this host's workers, or on the
@@ -85,17 +85,17 @@ export type RunPlan = {
   readonly pipeline: number;
   /** The run's other hosts; undefined when this host runs it alone. */
   readonly cluster: ClusterPlan | undefined;
-  /** For a recorded run: memory for the order of sections of the table lock. */
+  /** For a recorded run: memory that records the order in which threads take the table lock. */
   readonly tickets?: TicketRoom | undefined;
-  /** For a watched run: place of the threads' gauges, see gauge.ts. */
+  /** For a watched run: address of the threads' gauges, see gauge.ts. */
   readonly gauges?: number;
 };
 
-/** Data that a host keeps of a table next to its values, in a run of several hosts. */
+/** A host's bookkeeping for one table, in a run on several hosts. */
 export type ReplicaPlan = {
-  /** Deltas of rows that other hosts own, not cut into a batch yet; a table with a row cache has them by slot. */
+  /** Deltas of rows that other hosts own, not yet put into a batch. With a row cache, they are indexed by slot. */
   readonly deltas: TablePlan;
-  /** One u8 a row: 1 if the row has deltas that are not cut yet. */
+  /** One u8 a row: 1 if the row has deltas that are not in a batch yet. */
   readonly touched: number;
   /** One i32 a row: 1 + the number of other hosts' clocks that a cached row contains; 0 if the row never arrived. */
   readonly rowClocks: number;
@@ -103,11 +103,11 @@ export type ReplicaPlan = {
 
 /** Settings for sending deltas. */
 export type Sending = {
-  /** Limit of each link; undefined: none. */
+  /** Bandwidth limit per link; undefined for no limit. */
   readonly bytesPerSecond: number | undefined;
-  /** Deltas are sent before their clock ends when links are idle. */
+  /** If true, idle links are used to send deltas before their clock ends. */
   readonly early: boolean;
-  /** Order in which rows are then sent. */
+  /** Order in which rows are sent early. */
   readonly order: 'magnitude' | 'random' | 'first';
   readonly encoding: 'full' | 'f16' | 'bf16';
 };
@@ -124,25 +124,25 @@ export type ClusterPlan = {
   readonly hosts: readonly Range[];
   readonly clocks: number;
   readonly sending: Sending;
-  /** By table. */
+  /** Indexed by table. */
   readonly replicas: readonly ReplicaPlan[];
 };
 
-/** Workers of each host, numbered through all hosts. */
+/** Each host's range of global worker numbers. */
 export function hostsOf({ workers, cluster }: Pick<RunPlan, 'workers' | 'cluster'>) {
   return cluster?.hosts ?? [{ first: 0, last: workers }];
 }
 
 /**
- * Address of the delta log of partition `p`. In a scheduled run, of worker `p` of all hosts, which has a log for each
- * clock that may be in flight.
+ * Address of the delta log of partition `p`. In a scheduled run, `p` is a global worker number, and each worker has a
+ * log for each clock that may be in flight.
  */
 export function logAt({ logs, pipeline }: RunPlan, p: number, clock = 0): number {
   const slots = pipeline + 1;
   return logs.at + ((p - logs.first) * slots + (clock % slots)) * logs.bytes;
 }
 
-/** The number of worker `worker` of this host among the workers of all hosts. */
+/** Converts a worker's number on this host to its global number. */
 export function runWorker({ cluster }: RunPlan, worker: number): number {
   return (cluster?.firstWorker ?? 0) + worker;
 }
@@ -158,7 +158,7 @@ export function ownRows(cluster: ClusterPlan | undefined, rows: number): Range {
   return rangeOf(rows, cluster?.size ?? 1, cluster?.rank ?? 0);
 }
 
-/** Directory of created tables: a head, and an entry for each. */
+/** Size of the directory of created tables: a header, and an entry per table. */
 const createdBytes = 16 + limits.tablesMax * limits.createdTableBytes;
 
 /**
@@ -190,9 +190,9 @@ type Planned =
   | 'tickets'
   | 'gauges';
 export type RunRequest = Omit<RunPlan, Planned> & {
-  /** Run over the rows of this host alone, independent of the job's other hosts. */
+  /** If true, the run uses only the rows of this host, independent of the job's other hosts. */
   readonly local?: boolean;
-  /** True if the run continues one of this job that ended so that its state could be saved. */
+  /** True if the run continues an earlier run of this job, which paused for a checkpoint. */
   readonly goesOn?: boolean;
   /** Number of workers that are worth using in a run on one host; default: one for each thread. */
   readonly workers?: number;
@@ -249,13 +249,13 @@ export function planTable(
   return { table, replica: cluster && planReplica(arena, table) };
 }
 
-/** Workers of each host, host by host. */
+/** Assigns each host a consecutive range of worker numbers. */
 function numberWorkers(threads: readonly number[]): readonly Range[] {
   let first = 0;
   return threads.map((count) => ({ first, last: (first += count) }));
 }
 
-/** Hosts of a scheduled run share bytes by their place in a table, and rows of sparse tables may move. */
+/** Refuses sparse tables: hosts of a scheduled run share bytes by their offset in a table, and sparse rows may move. */
 function checkShareable(program: AnyProgram, tables: readonly TablePlan[]): void {
   const sparse = tables.find(({ layout }) => layout === 'sparse');
   if (sparse === undefined) return;
@@ -317,7 +317,7 @@ const asking =
     }
   };
 
-/** A size that the program gives, if it gives one. @throws ERR_PROGRAM for NaN and sizes below 0 */
+/** Calls the program's `deltaBytes` or `scratchBytes`, if it has one. @throws ERR_PROGRAM for NaN and sizes below 0 */
 function sizeOf(
   program: AnyProgram,
   what: 'deltaBytes' | 'scratchBytes',
@@ -364,7 +364,7 @@ function planSpread(arena: Arena, program: AnyProgram, setup: Setup<unknown>): R
   return Object.fromEntries(counts.map(([name, count]) => [name, planPieces(arena, count)]));
 }
 
-/** Bytes for the deltas of a push whose program does not say how many it needs. */
+/** Default size of a push's delta log, for programs without `deltaBytes`. */
 function usualDeltaBytes(tables: readonly TablePlan[], { program }: RunRequest): number {
   // Only users' programs create tables while they run.
   if (tables.length === 0 && 'builtIn' in program) return 0;
@@ -462,7 +462,7 @@ function layOut(
 /** Bytes that are cleared in one step. */
 const stepBytes = 16 * 2 ** 20;
 
-/** Plans a run, and gives its tables their first values. Works in steps, since large tables take long. */
+/** Plans a run, and gives its tables their initial values. Works in steps, since large tables take long. */
 export function* planRun(
   arena: Arena,
   program: AnyProgram,

@@ -7,7 +7,7 @@ import type { ProgramSource } from './plan.ts';
 /** `push (file:///p.mjs:3:7)` or `file:///p.mjs:3:7`: the URL, line and column of a frame. */
 const inFrame = /(file:\/\/[^\s)]+?)(?:\?[^\s:)]*)?:(\d+):(\d+)\)?$/;
 
-/** The innermost line of the program's module, or else of a file that lies beside or below it. */
+/** Location of the innermost stack frame in the program's module, or else in any file under the module's folder. */
 function lineOf(stack: string, url: string): string | undefined {
   const frames = stack.split('\n').flatMap((line) => inFrame.exec(line) ?? []);
   const places = Array.from({ length: frames.length / 4 }, (_, i) => frames.slice(4 * i + 1));
@@ -43,7 +43,7 @@ export function programFault(thrown: unknown, source: ProgramSource, where: stri
   return { ...fault, message: withPlace(what, where) + placeIn(fault.stack ?? '', source) };
 }
 
-/** Lets an actor that has no thread take a step. @throws its fault, with the actor's name */
+/** Runs one step of an actor that has no thread of its own. @throws its fault, with the actor's name */
 export function stepOf<T>(source: ProgramSource, who: () => string, step: () => T): T {
   try {
     return step();

@@ -1,5 +1,5 @@
-// The context of a worker's pushes: one object that the program's functions receive at every clock, and behind it the
-// clock, the partition, its rows and its random numbers, which change from push to push.
+// The context of a worker's pushes: the program's functions receive the same object at every clock. Its getters
+// return the clock, rows, state and random numbers of the current push.
 import { atOnce } from '../program/module.ts';
 import type { PushContext } from '../program/program.ts';
 import type { Bounds } from './bounds.ts';
@@ -16,7 +16,7 @@ export type Turn = { readonly clock: number; readonly partition: number };
 
 type OpenPushContext = {
   readonly ctx: PushContext<unknown, unknown>;
-  /** The program has said that it is done. */
+  /** True once partition 0 has called `ctx.end`. */
   readonly hasEnded: boolean;
   /** Switches `ctx` to the push at `turn`. */
   begin(turn: Turn): void;

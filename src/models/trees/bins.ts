@@ -1,12 +1,12 @@
-// Columns as bytes, on which trees are grown. Every host bins all rows that lie on it, in a run of its own; cuts come
+// Bins each value into a byte; trees are grown on these bins. Every host bins its rows in a local run. The cuts come
 // from a sample of the rows, so they are the same for any number of threads.
 //
-//   open    the directory of the rows, and their weights
-//   cut     by columns: cuts at quantiles of a sample, closer together at both ends of many rows
-//   fill    by rows: a byte for each value               layout: assembly/trees/bins.ts
+//   open    builds the row directory and the row weights
+//   cut     per column: cuts at quantiles of a sample; with many rows, the cuts are denser in both tails
+//   fill    per row: a byte for each value               layout: assembly/trees/bins.ts
 //
-// The rows themselves may lie in a file, as trees need only their bytes and labels, which stay in memory. For rows
-// that are mostly zeros, trees grow on lists of the other values: assembly/trees/sparse.ts.
+// The raw rows may be spilled to a file: trees need only the bins and labels, which stay in memory. Rows that are
+// mostly zeros are stored as lists of their nonzero entries: assembly/trees/sparse.ts.
 import type { Range } from '../../base/ranges.ts';
 import type { SampleBlock, Samples } from '../../data/dataset.ts';
 import { openRowReader, visitRows, type RowReader } from '../../data/rows/blocks.ts';
@@ -22,27 +22,27 @@ import { call } from '../call.ts';
 import { partitionRows, storageCode } from '../rows.ts';
 
 type Options = {
-  /** Number of columns that lie side by side in memory: see the layout. */
+  /** Number of columns that are interleaved in memory: see assembly/trees/bins.ts. */
   readonly width: number;
-  /** Columns of categories, with the number of categories. */
+  /** The categorical columns, each with its number of categories. */
   readonly categories: readonly (readonly [column: number, count: number])[];
-  /** Place of a weight (f32) for each class; 0: all weigh 1. */
+  /** Address of the class weights (f32), or 0 if all are 1. */
   readonly classWeights: number;
-  /** Place of a weight for each row; 0: all weigh 1. */
+  /** Address of the row weights, or 0 if all are 1. */
   readonly rowWeights: number;
-  /** Number of rows, from the first on, that the cuts are made for. */
+  /** The cuts are computed from the first `known` rows only. */
   readonly known: number;
-  /** Rows are lists of entries. */
+  /** True to store the binned rows as lists of entries. */
   readonly sparse: boolean;
 };
 
 type Work = Range & { readonly kind: 'open' | 'cut' | 'fill' };
 type Context = PushContext<Options, RowReader>;
 
-/** Most bins of a column. Tables with more columns than rows get fewer: trees are as good, and take half the time. */
+/** Maximum bins per column. With more columns than rows, fewer bins give equally good trees in half the time. */
 const binsMost = ({ rows, columns }: Pick<Samples, 'rows' | 'columns'>) =>
   columns > rows ? 63 : 255;
-/** Number of values that are sampled for the cuts of all columns. */
+/** Number of values sampled for the cuts, over all columns together. */
 const sampledValues = 8_000_000;
 const [chunkRows, cutBytes, leastRows] = [2048, 1024, 2000];
 
@@ -52,7 +52,7 @@ function sampleOf({ rows, columns, nonzeros, storage }: Samples): number {
   return Math.min(rows, Math.max(leastRows, Math.floor(sampledValues / Math.max(cells, 1))));
 }
 
-/** Passes the sampled rows to `look`, as ranges of their places in the sample. */
+/** Passes the sampled rows to `look`, as ranges of indices into the sample. */
 function eachSampled(
   ctx: Context,
   { rows, sample }: { readonly rows: number; readonly sample: number },
@@ -121,7 +121,7 @@ function cutColumns(ctx: Context, { first, last }: Range): void {
   });
 }
 
-/** The block with its labels alone: the values of its rows are in a file. */
+/** A spilled block reduced to its labels: its values are in a file. */
 const labelsOf = (block: SampleBlock): SampleBlock => ({ ...block, x: 0, index: 0, value: 0 });
 
 function open(ctx: Context, { first, last }: Range): void {
@@ -226,7 +226,7 @@ export const binnedBytes = (sketched: Sketched, sparse = false): number =>
     partitions: 1,
   });
 
-/** Places of the binned rows. */
+/** Addresses of the binned rows. */
 export type Binned = Awaited<ReturnType<typeof binRows>>;
 
 export async function binRows(session: Session, data: Samples, options: Options) {

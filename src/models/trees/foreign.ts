@@ -1,11 +1,11 @@
-// Converts models of other programs to saved models of trees: the order of nodes, the facts about columns, and JSON
-// numbers outside the standard.
+// Shared helpers for importing tree models from other programs: they order the nodes, build the facts about columns,
+// and parse non-standard JSON numbers.
 import type { FeatureColumn, Schema } from '../../data/table/schema.ts';
 import type { TreeValues } from './one-row.ts';
 import { nodeFlags, type TreesFacts } from './stored.ts';
 
 export type ReadModel = {
-  /** Notes on decisions about the model, for the person who converts it. */
+  /** Messages that tell the user about choices made in the conversion. */
   readonly notes?: readonly string[];
   readonly facts: TreesFacts & Readonly<Record<string, unknown>>;
   readonly values: TreeValues & { readonly notes: Float32Array };
@@ -16,7 +16,7 @@ export type ForeignSplit<Node> = {
   /** The largest number that goes left, or the categories that go left. */
   readonly left: number | readonly number[];
   readonly missingLeft: boolean;
-  /** 0 goes where missing values go. */
+  /** True if 0 is treated as a missing value. */
   readonly zeroMissing?: boolean;
   readonly children: readonly [Node, Node];
 };
@@ -41,7 +41,7 @@ function floatBits(x: number): number {
   return bits[0]!;
 }
 
-/** The f32 next to x: above it with `by` 1, below it with −1. */
+/** The next f32 above x (`by` = 1) or below x (`by` = −1). */
 export function neighbour(x: number, by: 1 | -1): number {
   float[0] = x;
   if (float[0] === 0) return by * 2 ** -149;
@@ -55,7 +55,7 @@ export function floatBelow(x: number): number {
   return near > x ? neighbour(near, -1) : near;
 }
 
-/** Categories as a bit set, preceded by the number of its words. */
+/** Encodes categories as a bit set, preceded by its length in 32-bit words. */
 function setOf(categories: readonly number[]): number[] {
   const most = categories.reduce((a, b) => Math.max(a, b), 0);
   const set = new Int32Array((most >> 5) + 1);
@@ -63,7 +63,7 @@ function setOf(categories: readonly number[]): number[] {
   return [set.length, ...set];
 }
 
-/** Writes the nodes of all trees, both children side by side after their parent. @throws Error if they form no tree */
+/** Flattens all trees in breadth-first order, so siblings are adjacent. @throws Error if the nodes form no tree */
 export function collectTrees<Node>(trees: readonly ForeignTree<Node>[]): ReadModel['values'] {
   const [nodes, notes, words]: [number[], number[], number[]] = [[], [], []];
   const starts = [0, 0];
@@ -103,7 +103,7 @@ export function collectTrees<Node>(trees: readonly ForeignTree<Node>[]): ReadMod
   };
 }
 
-/** Facts with which boosting evaluates an imported ranking model. */
+/** Facts that boosting needs to evaluate an imported ranking model. */
 export const rankingFacts = { task: 'ranking', group: 'qid', top: 10 } as const;
 
 /** Parses JSON that may contain NaN and Infinity. */
@@ -125,7 +125,7 @@ export function columnFactsOf(
   }: {
     readonly names: readonly string[];
     readonly texts?: ReadonlyMap<number, readonly string[]>;
-    /** Columns that no tree uses: later files may lack them, or have any cells there. */
+    /** Columns that no tree uses: files for prediction may omit them, or have any values in them. */
     readonly unused?: ReadonlySet<number>;
   },
 ) {

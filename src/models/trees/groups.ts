@@ -1,5 +1,4 @@
-// Rows that are ranked in groups, such as the results of a query: rows of a group lie side by side, and belong to the
-// same worker.
+// Groups of rows for ranking, such as the results of one query. A group's rows are contiguous and belong to one worker.
 import { SystemError } from '../../base/errors.ts';
 import type { Range } from '../../base/ranges.ts';
 import type { Samples } from '../../data/dataset.ts';
@@ -8,12 +7,12 @@ import { partitionRows } from '../rows.ts';
 import { takeSamples } from '../subset.ts';
 
 export type Groups = {
-  /** Place of the first row of each group, followed by the number of all rows. */
+  /** Address of an i32 array: the first row of each group, followed by the total number of rows. */
   readonly starts: number;
   readonly count: number;
   /** Number of rows of the largest group. */
   readonly most: number;
-  /** Number of top places that count: see assembly/trees/rank.ts. */
+  /** Only the first `top` positions of a ranking count: see assembly/trees/rank.ts. */
   readonly top: number;
 };
 
@@ -96,5 +95,5 @@ export function rowsOfPartition(
   return { first: ctx.arena.i32[at + first]!, last: ctx.arena.i32[at + last]! };
 }
 
-/** Bytes of private memory that kernels of rankings need. */
+/** Bytes of per-thread memory that the ranking kernels need. */
 export const rankBytes = ({ top, most }: Groups): number => top * 4 + (most + 1) * 40 + 32;

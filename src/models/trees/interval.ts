@@ -1,14 +1,14 @@
-// Intervals around predicted numbers, each of which holds the number of a new row with a given probability.
+// Prediction intervals for regression: an interval contains a new row's true value with a given probability.
 //
-//   boosting   has separate trees for the low and the high end, which predict quantiles: tensors low.nodes, high.nodes, …
-//   a forest   stores for each leaf the number of a random row that its tree was grown without (tensor `samples`). The numbers in
-//              the leaves that a row comes to are a sample of what its number may be (after Meinshausen 2006)
+//   boosting   has separate quantile trees for the low and the high end: tensors low.nodes, high.nodes, …
+//   a forest   stores in each leaf the label of one random out-of-bag row (tensor `samples`). The leaves that a row
+//              reaches then give a sample of its label's distribution (after Meinshausen 2006)
 import type { TreesFacts } from './stored.ts';
 
-/** The trees of one end. */
+/** The trees that predict one end of the interval. */
 export type End = Pick<TreesFacts, 'trees' | 'offset'>;
 export type Interval = {
-  /** Probability that the interval holds the number of a new row, in percent. */
+  /** Probability that the interval contains a new row's true value, in percent. */
   readonly percent: number;
   /** Trees of the two ends, for boosting. */
   readonly ends?: { readonly low: End; readonly high: End };
@@ -32,10 +32,10 @@ export const sampleFacts = <Facts extends TreesFacts>({ interval: _, ...facts }:
   return { ...facts, outputs: facts.trees, link: 'sum' } as const;
 };
 
-/** Marks a leaf without a sample: only training rows came to it. */
+/** Marks a leaf without a sample: no out-of-bag row reached it. */
 export const noSample = 3.4028234663852886e38;
 
-/** The ends, from n sampled numbers: a new number lies below the k-th smallest with probability k / (n + 1). */
+/** The interval's ends from n samples. A new value is below the k-th smallest sample with probability k / (n + 1). */
 export function endsOf(
   numbers: Float32Array,
   { percent }: Interval,
@@ -50,7 +50,7 @@ export function endsOf(
   return [at(outside), at(1 - outside)];
 }
 
-/** Widens an interval until it holds the prediction, which may be a mean far from most rows. */
+/** Widens an interval to include the prediction: a mean can lie far from most values. */
 export function around(
   value: number,
   [low, high]: readonly [low: number, high: number],

@@ -1,4 +1,4 @@
-// The trees of a saved model, node by node: for explanations, and for the files of other programs. stored.ts has the
+// Node-by-node access to a saved model's trees, for explanations and for export to other programs. stored.ts has the
 // layout. Nodes are numbered within their tree, from 0.
 import { floatsIn, openNodes, type TreeValues } from './one-row.ts';
 import { nodeFlags } from './stored.ts';
@@ -13,20 +13,20 @@ function openTree(nodes: Int32Array, words: Int32Array) {
   return {
     nodes: nodes.length / 4,
     has,
-    /** Column of a split; −1: a leaf. */
+    /** The column of a split, or −1 for a leaf. */
     column: (node: number) => nodes[4 * node]!,
     /** The left child; the right child is next. */
     child: (node: number) => nodes[4 * node + 2]!,
-    /** The largest number that goes left at a split, or the number in a leaf. */
+    /** A split's threshold (values up to it go left), or a leaf's value. */
     value: (node: number) => values[4 * node + 1]!,
     goesLeft: (node: number, x: number) => goesLeft(x, 4 * node, 0),
-    /** Bits of the categories that go left. */
+    /** Bit set of the categories that go left. */
     set(node: number): Int32Array {
       const place = nodes[4 * node + 1]!;
       if (!has(node, 'sized')) return words.subarray(place, place + 8);
       return words.subarray(place + 1, place + 1 + words[place]!);
     },
-    /** Votes of a leaf for classes; undefined: the leaf has a number. */
+    /** A leaf's class votes, or undefined if the leaf has a numeric value. */
     votes(node: number): readonly (readonly [to: number, share: number])[] | undefined {
       const place = nodes[4 * node + 1]!;
       if (has(node, 'class')) return [[place, 1]];

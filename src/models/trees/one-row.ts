@@ -27,15 +27,15 @@ const links: Readonly<Partial<Record<TreesFacts['link'], (s: number) => number>>
 export const throughLink = (link: TreesFacts['link']) => links[link] ?? same;
 
 /**
- * Returns the rule of all splits: true if value x goes left at a node. `at`: place of the node's numbers; `list`:
- * place of the first word of its tree.
+ * Returns a function that tells whether value x goes left at a node. `at` is the node's offset in `nodes`; `list` is
+ * its tree's offset in `words`.
  */
 export function openNodes({ nodes, words }: Pick<TreeValues, 'nodes' | 'words'>) {
   const values = floatsIn(nodes);
   return (x: number, at: number, list: number): boolean => {
     const flags = nodes[at + 3]!;
     const isSet = (flags & nodeFlags.category) !== 0;
-    // Only nodes of imported models treat 0 as missing, or know the size of their sets.
+    // Only imported models use the flags `zeroMissing` and `sized`.
     const isZero = !isSet && (flags & nodeFlags.zeroMissing) !== 0 && Math.abs(x) <= 1e-35;
     if (x !== x || isZero) return (flags & nodeFlags.missingLeft) !== 0;
     if (!isSet) return x <= values[at + 1]!;

@@ -41,7 +41,7 @@ export async function evaluateTrees(
   return sums[3] === 0 ? {} : judgedMetrics(sums, classes.length > 0);
 }
 
-/** Rows that are scored at once: each may have a number for every tree. */
+/** Rows scored per batch. Limited because a row may need one score per tree. */
 const sliceRows = 8192;
 
 /** Passes the sums of all trees for each row to `take`. */

@@ -1,4 +1,4 @@
-// Scores of rows by trees: the sums of the leaves that a row comes to, and the predictions from these sums. Every
+// Scores rows with trees: sums the leaves that each row reaches, and turns the sums into predictions. Every
 // host scores its own rows.
 import type { Samples } from '../../data/dataset.ts';
 import {
@@ -20,29 +20,29 @@ import { call } from '../call.ts';
 import { linkCode, type TreesFacts } from './stored.ts';
 
 type ScoreOptions = Pick<TreesFacts, 'link' | 'offset' | 'trees' | 'outputs'> & {
-  /** Places of the tensors. */
+  /** Addresses of the tensors. */
   readonly nodes: number;
   readonly words: number;
   readonly starts: number;
-  /** Number of classes; 0 for numbers. */
+  /** Number of classes; 0 for regression. */
   readonly K: number;
-  /** Place of the trees' bags, a bit for each training row: a tree skips these rows. 0: trees score all rows. */
+  /** Address of the bitmaps of each tree's training rows, which it skips for out-of-bag scores; 0 to skip nothing. */
   readonly bags: number;
   /** Groups in which rows are ranked. */
   readonly groups: Groups | undefined;
-  /** Place of the rows' exposures, which multiply the predictions; 0: none. */
+  /** Address of the rows' exposures, which multiply the predictions; 0 if there are none. */
   readonly exposures: number;
   /** True if only the sums of the trees are needed, not predictions. */
   readonly sums: boolean;
 };
 
-/** Rows that pass all trees together: many, as each chunk reads all trees again; fewer if rows must be unpacked. */
+/** Rows per chunk. Large, because each chunk reads all trees again; smaller if the rows must be unpacked. */
 function chunkOf({ storage, columns }: Samples): number {
   const unpacked = Math.floor((4 * 2 ** 20) / (columns * 4));
   return storage === 'f32' ? 1024 : Math.min(1024, Math.max(16, unpacked));
 }
 
-/** First cell of `sums` for rankings, after the cells for numbers. */
+/** Index in `sums` where the ranking sums begin, after the regression sums. */
 export const rankCell = 4;
 
 /** Bytes of a tree's bag, with a bit for each row. */
@@ -128,7 +128,7 @@ export const treesScore = defineProgram<ScoreOptions, PartitionWork, Own>({
 
 type Rows = {
   readonly data: Samples;
-  /** Place of the trees' bags, for out-of-bag scores. */
+  /** Address of the trees' bags, for out-of-bag scores. */
   readonly bags?: number;
   readonly groups?: Groups;
   readonly exposures?: Float32Array;
@@ -169,7 +169,7 @@ export async function numbersAt(
   return session.host.arena.f64.subarray(at, at + data.rows);
 }
 
-/** Place of the scores of all rows: `outputs` scores of each row, then its number of trees. */
+/** Returns the address of the scores. Each row has `outputs` scores, then the number of trees that scored it. */
 export async function scoresAt(
   session: Session,
   trained: TrainedModel,

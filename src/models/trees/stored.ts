@@ -23,10 +23,10 @@ export type TreesFacts = {
   readonly link: keyof typeof linkCode;
   /** Constant that is added to predicted numbers. */
   readonly offset: number;
-  /** Loss that a model of numbers was trained with, if not the squared error. */
+  /** Loss that a regression model was trained with, if not the squared error. */
   readonly loss?: NumberLoss;
   readonly interval?: Interval;
-  /** Column with the exposure of each row; for later rows without it, the prediction is a rate. */
+  /** Column with each row's exposure. For a new row without an exposure, the prediction is a rate. */
   readonly exposure?: number;
 };
 
@@ -41,7 +41,7 @@ export type TreeCounts = {
   readonly words: number;
 };
 
-/** Tensors of the trees; `at` returns the place of the buffer with the same name. */
+/** Tensors of the trees; `at` returns the address of the buffer with the same name. */
 export function treeTensors(
   { trees, nodes, words }: TreeCounts,
   at: (name: string) => number,
@@ -54,7 +54,7 @@ export function treeTensors(
   ];
 }
 
-/** The reason why a node cannot be part of a tree of `size` nodes; undefined when it can. */
+/** Validates a node in a tree of `size` nodes. Returns what is wrong, or undefined. */
 function nodeFault(
   node: Int32Array,
   { at, size, features, classes }: { at: number; size: number; features: number; classes: number },
@@ -81,7 +81,7 @@ function nodeFault(
   return undefined;
 }
 
-/** The rules of saved trees. */
+/** Validates a saved model of trees. */
 export function treesState(stored: Stored): void {
   const trees = stored.count('trees', 0);
   const features = stored.count('features', 1);
@@ -100,7 +100,7 @@ export function treesState(stored: Stored): void {
   }
 }
 
-/** Checks the tensors of some trees; `named`: their names in the model. */
+/** Checks the tensors of one ensemble. `named` maps a tensor's plain name to its name in the model. */
 function checkTrees(
   stored: Stored,
   {

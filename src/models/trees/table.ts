@@ -15,10 +15,10 @@ import {
 import { binRows } from './bins.ts';
 import type { TreeCounts, TreesFacts } from './stored.ts';
 
-/** Number of existing trees, and the places of their tensors. */
+/** The trees that a warm start continues from: their counts, and the addresses of their tensors. */
 export type FirstTrees = TreeCounts & { readonly at: Readonly<Record<string, number>> };
 
-/** Place of a weight for each class, which makes the total weights of all classes equal. */
+/** Computes class weights that give every class the same total weight; returns their address. */
 function balance({ host }: Session, data: Samples, weights: Float32Array | undefined): number {
   const counts = new Float64Array(data.classes.length);
   truthOf(host.arena, data).forEach((k, row) => {
@@ -75,13 +75,13 @@ export function firstTrees(from: TrainedModel | undefined): FirstTrees | undefin
 }
 
 type Wanted = {
-  /** Number of columns that lie side by side in memory: see assembly/trees/bins.ts. */
+  /** Number of columns that are interleaved in memory: see assembly/trees/bins.ts. */
   readonly width: number;
   /** True if the binned rows are stored as lists of entries. */
   readonly sparse?: boolean;
   /** Number of training rows, which come first; undefined: all rows. */
   readonly heldFrom?: number | undefined;
-  /** Converts the weights in the column to the weights with which trees grow. */
+  /** Converts the values of the weight column to the weights used in training. */
   readonly weigh?: (weights: Float32Array) => Float32Array;
   /** True if all classes get the same total weight. `classWeight: 'balanced'` means the same. */
   readonly balanced: boolean;
@@ -124,7 +124,7 @@ export async function openTable(
     binned,
     columns: usable(session, binned.kinds, data, aside),
     exposures,
-    /** The schema as a fact of the model, if columns are optional for later files. */
+    /** The schema to save with the model, if a weight or exposure column must be marked optional for prediction. */
     known: withAside(data, aside),
   };
 }

@@ -1,4 +1,4 @@
-// Cases of kernels of softmax and logistic regression: see ../cases.ts.
+// Timing cases for the kernels of softmax and logistic regression: see ../cases.ts.
 import { gramWorkBytes } from '../../memory/products.ts';
 import type { Cases } from '../case.ts';
 import { jumpOf, type Lab } from '../kernel-lab.ts';
@@ -26,7 +26,7 @@ function softmax(lab: Lab, entries: number) {
   };
 }
 
-/** Sparse rows of two classes, with a value for each and a weight for each column. */
+/** Sparse rows of two classes, with a curvature `h` per row and a value `v` per column. */
 function logistic(lab: Lab, entries: number) {
   const rows = lab.sparse(entries, 2);
   const { d } = rows;

@@ -1,12 +1,12 @@
-// Cases of kernels that compare rows with centres, points and atoms: see ../cases.ts.
+// Timing cases for the kernels that compare rows with centres, points and atoms: see ../cases.ts.
 import { assignWorkBytes, descentWorkBytes, nearWorkBytes } from '../../memory/products.ts';
 import type { Cases } from '../case.ts';
 
 /** Number of clusters, and of atoms in a dictionary. */
 const [K, atoms] = [16, 64];
-/** Upper bound of a row's distance at first, in f32: none is known. */
+/** Passed as the distance that the centres have moved. Infinity voids all bounds, so no row is skipped. */
 const everything = Infinity;
-/** Rows whose neighbours are searched, neighbours of each, and numbers in a row. */
+/** Number of query rows, neighbours per query, and columns. */
 const [searched, neighbours, width] = [64, 5, 64];
 
 export const distances: Cases = {

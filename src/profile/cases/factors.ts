@@ -1,4 +1,4 @@
-// Cases of kernels of matrix factorization: see ../cases.ts.
+// Timing cases for the kernels of matrix factorization: see ../cases.ts.
 import type { Cases } from '../case.ts';
 import type { Lab } from '../kernel-lab.ts';
 
@@ -6,7 +6,7 @@ const rank = 32;
 const rowBytes = 4 * rank;
 /** Ratings of each user in a block, and of each item on average. */
 const [each, perItem] = [16, 8];
-/** Items of a block are numbered by 16 bits. */
+/** Item indices within a block have 16 bits. */
 const itemsMax = 65_536;
 
 /** A block of ratings in the format of assembly/models/mf-grid.ts. */

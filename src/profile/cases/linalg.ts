@@ -1,4 +1,4 @@
-// Cases of kernels of vectors, rows and small systems: see ../cases.ts.
+// Timing cases for the kernels on vectors, rows and small systems: see ../cases.ts.
 import { gemmWorkBytes, panelBytes } from '../../memory/products.ts';
 import type { Cases } from '../case.ts';
 import type { Lab } from '../kernel-lab.ts';
@@ -19,7 +19,7 @@ const picked = (lab: Lab, n: number) => ({
 const a = 1e-4;
 const two = (lab: Lab, n: number) => ({ n, a, x: lab.floats(n), y: lab.floats(n) });
 const wide = (lab: Lab, n: number) => ({ n, a, x: lab.doubles(n), y: lab.doubles(n) });
-/** The first array is added to, and begins at 0. */
+/** Arguments for additions: x is zeros, y is random. */
 const sum = (lab: Lab, n: number) => ({ n, x: lab.room(4 * n), y: lab.floats(n) });
 
 /** A symmetric positive definite matrix of n × n f64: ones, and n more on the diagonal. */
@@ -29,7 +29,7 @@ function definite(lab: Lab, n: number): number {
 }
 const orderOf = (entries: number) => Math.max(4, Math.floor(Math.sqrt(entries)));
 
-/** Two square matrices, and room for their product, of n elements together. */
+/** Two square matrices, sized so that they and their product have about n elements in all. */
 function square(lab: Lab, n: number) {
   const order = Math.max(8, 8 * Math.floor(Math.sqrt(n / 3) / 8));
   const [A, B] = [lab.floats(order ** 2), lab.floats(order ** 2)];

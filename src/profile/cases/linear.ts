@@ -1,4 +1,4 @@
-// Cases of kernels of columns, second moments and blocks: see ../cases.ts.
+// Timing cases for the kernels on columns, second moments and blocks: see ../cases.ts.
 import { gramDenseBytes, gramSumsBytes } from '../../memory/products.ts';
 import type { Cases } from '../case.ts';
 import type { Lab } from '../kernel-lab.ts';
@@ -26,7 +26,7 @@ function dense(lab: Lab, elements: number) {
   };
 }
 
-/** Sparse columns of `sparseEach` entries among four times as many rows as columns. */
+/** Sparse columns of `sparseEach` entries each. The matrix has four times as many rows as columns. */
 function sparse(lab: Lab, elements: number) {
   const count = Math.max(1, Math.floor(elements / sparseEach));
   const rows = 4 * Math.max(count, sparseEach);

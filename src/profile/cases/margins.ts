@@ -1,8 +1,8 @@
-// Cases of kernels of support vector machines: see ../cases.ts.
+// Timing cases for the kernels of support vector machines: see ../cases.ts.
 import type { Cases } from '../case.ts';
 import { jumpOf, type Lab } from '../kernel-lab.ts';
 
-/** Numbers in a row. */
+/** Number of columns. */
 const d = 16;
 
 /** Dense rows of two classes on the central path, before the first step. */
@@ -50,7 +50,7 @@ function ascent(lab: Lab, entries: number) {
     beta: lab.room(8 * rows),
     w: lab.room(8 * (columns + 1)),
     list: lab.integers(rows, (i) => i),
-    // Cell 0: length of the list; cell 3: least violation that leaves it; cell 6: state of the generator.
+    // Cell 0: length of the active list; cell 3: threshold for dropping a row from it; cell 6: random state.
     line: lab.record([rows, 0, 0, Infinity, 0, 0, 77]),
   };
   return {

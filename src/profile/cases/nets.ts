@@ -1,4 +1,4 @@
-// Cases of kernels of neural networks: see ../cases.ts.
+// Timing cases for the kernels of neural networks: see ../cases.ts.
 import { panelBytes } from '../../memory/products.ts';
 import { around, windowRecord, windowWorkBytes } from '../../models/nets/windows.ts';
 import type { Cases } from '../case.ts';
@@ -12,7 +12,7 @@ const [pixelBytes, rowBytes] = [4 * channels, 4 * units];
 const image = { width: side, height: side, channels };
 const window = around({ image, pixelBytes }, { across, down: across, stride: 1 });
 
-/** `D` and `z` are the output, and `panels` the weights for it, or `transposed` for the input. */
+/** Arguments of a convolution. `D` and `z` point to the output. `transposed` is 1 for the backward pass. */
 function convolution(lab: Lab, wanted: number, transposed: 0 | 1 = 0) {
   const count = Math.max(1, Math.floor(wanted / pixels));
   const output = lab.floats(count * pixels * units);
@@ -31,7 +31,7 @@ function convolution(lab: Lab, wanted: number, transposed: 0 | 1 = 0) {
   };
 }
 
-/** Weights as panels of a product: for the output, or transposed, for the gradient by the input. */
+/** Weights packed as gemm panels: as they are for the forward pass, or transposed for the input gradient. */
 function panelsOf(lab: Lab, transposed: 0 | 1): number {
   const [k, n] = transposed ? [units, weights] : [weights, units];
   const panels = lab.room(panelBytes(k, n));

@@ -1,4 +1,4 @@
-// Cases of kernels that read files: see ../cases.ts. A step is a byte of text.
+// Timing cases for the kernels that read files: see ../cases.ts. A step is a byte of text.
 import type { Cases } from '../case.ts';
 import type { Lab } from '../kernel-lab.ts';
 
@@ -8,7 +8,7 @@ const labelTableBytes = 64 + 8192 * 4 + labelsMax * 16;
 const stateBytes = 256;
 const comma = 44;
 
-/** Whole lines of about `bytes` bytes: some hundred distinct ones, repeated. */
+/** About `bytes` bytes of text: up to 200 distinct lines, repeated. */
 function lines(lab: Lab, bytes: number, line: () => string) {
   const some: string[] = [];
   let length = 0;

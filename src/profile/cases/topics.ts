@@ -1,8 +1,8 @@
-// Cases of kernels of topic models: see ../cases.ts.
+// Timing cases for the kernels of topic models: see ../cases.ts.
 import type { Cases } from '../case.ts';
 import type { Lab } from '../kernel-lab.ts';
 
-/** Number of topics; tokens of a document, each of another word; tokens of a word. */
+/** Number of topics, tokens per document (all different words), and mean tokens per word. */
 const [K, each, perWord] = [128, 64, 32];
 const beta = 0.01;
 
@@ -33,7 +33,7 @@ function headOf(lab: Lab, topics: readonly number[], table: readonly number[]): 
   return [K, bits, ...topics, ...table, lab.floats(K, () => 0.1), lab.room(4 * K), ...work];
 }
 
-/** Runs the first pass over the listed words, which assigns a topic to every token. */
+/** Arguments for one sampling pass over the listed words. */
 const passOf = (listed: number, plan: number) => {
   return { first: 0, last: listed, stateLow: 1, stateHigh: 2, plan };
 };
@@ -51,7 +51,7 @@ function exact(lab: Lab, tokens: number) {
   return passOf(listed, plan);
 }
 
-/** Most tokens of one visit of a word: assembly/lda/proposals.ts. */
+/** Maximum number of a word's tokens that are sampled in one visit: assembly/lda/proposals.ts. */
 const visit = 16_384;
 
 function proposals(lab: Lab, tokens: number) {

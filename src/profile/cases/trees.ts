@@ -1,4 +1,4 @@
-// Cases of kernels that grow trees: see ../cases.ts.
+// Timing cases for the kernels that grow trees: see ../cases.ts.
 import type { Cases } from '../case.ts';
 import type { Lab } from '../kernel-lab.ts';
 
@@ -11,7 +11,7 @@ const columnBytes = 8 * 256;
 /** The bits of 1 as an f32. */
 const one = 0x3f800000;
 
-/** A drawn sample of rows, in the root of a tree: assembly/trees/job.ts has the fields. */
+/** A job whose root node holds a bootstrap sample of the rows: assembly/trees/job.ts has the fields. */
 function planted(lab: Lab, rows: number) {
   const [list, leaves] = [() => lab.room(4 * rows), 2 ** (depth + 1)];
   const stack = lab.room(1024);
@@ -102,7 +102,7 @@ export const trees: Cases = {
         cells,
         rows.work,
       );
-      // 1/gScale, 1/hScale, λ, the least H of a child, and the range of leaves.
+      // 1/gScale, 1/hScale, λ, the minimum H of a child, and the bounds on leaf values.
       const fields = [1 / 1024, 1 / 1024, 1, 1, -Infinity, Infinity];
       return {
         count,

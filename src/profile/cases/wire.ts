@@ -1,11 +1,11 @@
-// Cases of kernels of rows of tables as payloads: see ../cases.ts.
+// Timing cases for the kernels that pack table rows for the network: see ../cases.ts.
 import type { Cases } from '../case.ts';
 import type { Lab } from '../kernel-lab.ts';
 
 const columns = 64;
 const rowBytes = 4 * columns;
 
-/** All rows of a table, in order, and as many values. */
+/** Arguments that select all n rows of a table in order, with a payload of n rows. */
 const table = (lab: Lab, n: number) => ({
   count: n,
   columns,

@@ -1,4 +1,4 @@
-// Writes lanes as a file of speedscope (https://www.speedscope.app): a profile for each thread. Pure.
+// Writes lanes in speedscope's file format (https://www.speedscope.app): a profile for each thread. Pure.
 import type { Frame } from '../../runtime/meter/thread-profile.ts';
 import type { Lane, Lanes } from '../lanes.ts';
 

@@ -5,7 +5,7 @@ import { runsWanted } from './against.ts';
 import type { Compared, KernelChange, SizeChange, Spread } from './against.ts';
 import { kernelTitle } from './report.ts';
 
-/** `+7.1 %`, with a minus sign. */
+/** Formats a change as `+7.1 %` or `−7.1 %`. */
 const percent = (share: number): string =>
   `${share < 0 ? '−' : '+'}${Math.abs(100 * share).toFixed(1)} %`;
 
@@ -67,7 +67,7 @@ export function comparedJson({ kernels, others }: Compared, against: string): st
   return lines.map((line) => `${JSON.stringify(line)}\n`).join('');
 }
 
-/** Kernels that are slower by more than a share, in words. */
+/** A sentence that lists the kernels that slowed down by more than the share `most`; undefined if there are none. */
 export function slowerText({ kernels }: Compared, most: number): string | undefined {
   const slower = kernels.flatMap(({ kernel, sizes }) =>
     sizes

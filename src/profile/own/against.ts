@@ -11,12 +11,12 @@ import type { PairRun, PairTask } from './pair.ts';
 import { kernelsOf, type Asked } from './profile-file.ts';
 import { sourcesAt } from './revision.ts';
 
-/** Runs of a comparison. */
+/** Number of runs per comparison. */
 export const runsWanted = 11;
-/** Smallest change that counts: less depends on where the code lies in memory. */
+/** Smallest relative change that is reported. Code layout alone can cause smaller ones. */
 const leastChange = 0.01;
 
-/** The median of some runs, and the range that it lies in with 98.8 % of certainty. */
+/** The median of the runs, and its 98.8 % confidence interval. */
 export type Spread = { readonly median: number; readonly low: number; readonly high: number };
 
 export type Change = {
@@ -26,8 +26,8 @@ export type Change = {
 };
 
 /**
- * The least and the largest value are left out. All but one of 11 values are on the same side of their true median in
- * 2 · 12 of 2¹¹ cases.
+ * The interval runs from the second smallest to the second largest value. With 11 values it misses the true median
+ * only if at least 10 are on the same side of it, which has probability 2 · 12 / 2¹¹.
  */
 export function spreadOf(values: readonly number[]): Spread {
   const sorted = values.toSorted((a, b) => a - b);
@@ -44,7 +44,7 @@ export function changeOf(ratios: readonly number[]): Change {
   return { by, verdict: by.median < 0 ? 'faster' : 'slower' };
 }
 
-/** Times with about `bytes` bytes of data, in nanoseconds of a call. */
+/** Nanoseconds per call, before and after, on about `bytes` bytes of data. */
 export type SizeChange = Change & {
   readonly bytes: number;
   readonly size: number | undefined;
@@ -60,7 +60,7 @@ export type KernelChange = {
 
 export type Compared = {
   readonly kernels: readonly KernelChange[];
-  /** Kernels that the other version lacks, or has with other arguments. */
+  /** Kernels that the other version lacks, or declares with different parameters. */
   readonly fresh: readonly string[];
   /** Number of processors that other programs used. */
   readonly others: number;
@@ -107,7 +107,7 @@ function sizeChange(runs: readonly PairRun[], kernel: number, at: number): SizeC
   };
 }
 
-/** Times the kernels of a file and of `against` in turns. @throws ERR_CONFIG */
+/** Times the kernels of a file and of `against`, alternately. @throws ERR_CONFIG */
 export async function compareFiles(
   asked: Omit<Asked, 'columns'>,
   against: string,

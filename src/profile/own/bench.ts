@@ -1,5 +1,5 @@
-// A kernel of a user over the memory of a lab: data for its calls, what a call does, and whether two versions of it
-// have the same results.
+// Runs a user's kernel in a Lab's memory: generates its input, traces a call, and checks that two versions of the
+// kernel give the same results.
 import { SystemError } from '../../base/errors.ts';
 import type { Lab } from '../kernel-lab.ts';
 import { dataSizes } from '../sizes.ts';
@@ -15,7 +15,7 @@ import type { SourceMapPayload } from 'node:module';
 
 export type Call = (...args: (number | bigint)[]) => number | bigint;
 
-/** Largest number of records of a call; a call that makes more is repeated with less data. */
+/** Capacity of a trace, in records. A call that overflows it is repeated with less data. */
 const records = 2 ** 18;
 const tracedBytes = dataSizes[0];
 
@@ -57,7 +57,7 @@ export type Data = Inputs & {
 
 /**
  * Arguments for about `bytes` bytes of data, and the corresponding size. `roomBytes`: memory for the measurement
- * itself. It lies before the arrays, since faulty kernels mostly write behind their arrays.
+ * itself. It is placed before the arrays, since faulty kernels mostly write past the end of an array.
  */
 export function dataFor(
   { lab, kernel }: Pick<Bench, 'lab' | 'kernel'>,
@@ -70,11 +70,11 @@ export function dataFor(
   return { ...inputsOf(lab, kernel.args, size ?? 0), size, room };
 }
 
-/** Values as the kernel takes them: integers of 64 bits are another type in JavaScript. */
+/** Converts the arguments for i64 parameters to BigInt. */
 const givenTo = ({ type }: Body, values: readonly number[]) =>
   values.map((value, i) => (type.takes[i] === 'I' ? BigInt(value) : value));
 
-/** Sizes to measure: all, or the size of the data if it is fixed, as the next power of 2. */
+/** The data sizes to measure. If the kernel's data has a fixed size, only that size, rounded up to a power of 2. */
 export function sizesOf(bench: Pick<Bench, 'lab' | 'kernel'>): readonly number[] {
   const { regions, size } = dataFor(bench, 0);
   if (size !== undefined) return dataSizes;
@@ -85,8 +85,8 @@ export function sizesOf(bench: Pick<Bench, 'lab' | 'kernel'>): readonly number[]
 export type Traced = { readonly facts: Facts; readonly size: number | undefined };
 
 /**
- * Records the accesses of one call; with half the data if there are too many accesses. @throws ERR_PROGRAM for a call
- * that fails, with its line, or that does not end
+ * Records the memory accesses of one call. Retries with half the data if the trace overflows.
+ * @throws ERR_PROGRAM, naming the source line, if the call fails or does not terminate
  */
 export function trace(bench: Bench, bytes: number = tracedBytes): Traced {
   const { lab, module, placed, kernel } = bench;
@@ -113,8 +113,8 @@ export function trace(bench: Bench, bytes: number = tracedBytes): Traced {
 }
 
 /**
- * Measures a call with data of about `bytes` bytes. If the call fails, it is repeated to record the line. @throws
- * ERR_PROGRAM
+ * Runs `measure`. If it traps, repeats the call on about `bytes` bytes with tracing, to find the failing line.
+ * @throws ERR_PROGRAM
  */
 export function explained<T>(bench: Bench, bytes: number, measure: () => T): T {
   try {
@@ -122,7 +122,7 @@ export function explained<T>(bench: Bench, bytes: number, measure: () => T): T {
   } catch (thrown) {
     if (!isTrap(thrown)) throw thrown;
     trace(bench, bytes);
-    // The kernel itself has passed, so the failure is one of a changed copy.
+    // The traced kernel ran without a trap, so the trap came from a version that it is compared with.
     const what = `a form that ${bench.kernel.name} is compared with fails: ${thrown.message}`;
     throw new SystemError('ERR_PROGRAM', what, { cause: thrown });
   }

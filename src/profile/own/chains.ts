@@ -1,22 +1,22 @@
-// Finds values that a loop carries from round to round, such as sums. Each step waits for the previous one, so a loop
-// with one sum takes the latency of an addition for each round, and one with four sums is four times as fast.
+// Finds loop-carried dependencies, such as accumulators. A loop with one accumulator pays the latency of an addition
+// in every iteration; with four accumulators it can be four times as fast.
 import type { Body, Module } from '../../wasm/module.ts';
 import type { Letter } from '../../wasm/opcodes.ts';
 import type { Step } from '../../wasm/sites.ts';
 
-/** Locals that a value on the stack was computed from, each with the latency since. */
+/** The locals that a stack value depends on, each with the latency of the path from that local to the value. */
 type From = ReadonlyMap<number, number>;
 const nothing: From = new Map();
 
-/** Arithmetic from round to round of a loop. */
+/** The loop-carried dependencies of a loop. */
 export type Chains = {
-  /** Number of floating-point locals that it adds to, multiplies and so on. */
+  /** Number of floating-point accumulators: locals that are updated from their own previous value. */
   readonly carried: number;
-  /** Latency of the steps of a round that wait for each other, in floating-point additions. */
+  /** Latency per iteration of the longest dependency chain, in units of one floating-point addition. */
   readonly steps: number;
 };
 
-/** Latencies in floating-point additions, about the same on all processors; the first that fits counts. */
+/** Latencies relative to a floating-point addition; they are similar on all processors. The first match wins. */
 const latencies: readonly (readonly [RegExp, number])[] = [
   [/^f\d+(x\d+)?\.(div|sqrt)$/, 4],
   [/^f\d+(x\d+)?\.(add|sub|mul|min|max|convert|promote|demote|relaxed_n?madd)/, 1],
@@ -30,10 +30,10 @@ const latencyOf = (name: string): number =>
 const isFloating = (letter: Letter | undefined) =>
   letter === 'f' || letter === 'F' || letter === 'v';
 
-/** Values that a loop carries from round to round. */
+/** Finds the loop-carried dependencies in `steps`, the body of one loop. */
 export function chainsOf({ bodies }: Module, body: Body, steps: readonly Step[]): Chains {
   const stack: From[] = [];
-  /** Origins of the values that were written in this round; all other values are older. */
+  /** Dependencies of each local written in this iteration. Other locals still hold their earlier value. */
   const values = new Map<number, From>();
   const take = (count: number): From => {
     const gone = stack.splice(Math.max(0, stack.length - count), count);

@@ -16,7 +16,7 @@ export type Comparison =
   | { readonly same: true; readonly difference: number }
   | {
       readonly same: false;
-      /** Name of the place: `the result`, or an element of an array. */
+      /** Where they differ: `the result`, or an element of an array. */
       readonly what: string;
       readonly got: number;
       readonly want: number;
@@ -34,8 +34,8 @@ const kinds = {
 } as const satisfies Readonly<Record<Element, unknown>>;
 
 /**
- * `terms`: number of summands of a number. The rounding error is at most n·u times the sum of their magnitudes,
- * which is about √n times as large as the sum itself.
+ * `terms` (n): number of summands per output value. The tolerance is u·n^1.5: the rounding error is at most n·u times
+ * the sum of the summands' magnitudes, which is about √n times the result.
  */
 export function compareOutcomes(want: Outcome, got: Outcome, terms: number): Comparison {
   const tolerance = Math.min(mostTolerated, unitRoundoff * Math.max(1, terms) ** 1.5);

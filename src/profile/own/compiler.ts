@@ -1,5 +1,5 @@
-// The AssemblyScript compiler of a user's project, run in this process: from the third run on it takes a fraction
-// of the time of the first.
+// Runs the AssemblyScript compiler of a user's project in this process. After two warm-up runs, a compilation takes
+// only a fraction of the first run's time.
 import { readFileSync } from 'node:fs';
 import type { SourceMapPayload } from 'node:module';
 import { basename, dirname, join, resolve } from 'node:path';
@@ -44,7 +44,7 @@ export type Compiled = {
 };
 
 /**
- * Compiles a kernel like `perpetuum kernel build`; `readFile` may read other sources than those on disk.
+ * Compiles a kernel like `perpetuum kernel build`; `readFile` can supply sources instead of the files on disk.
  * @throws ERR_CONFIG with the compiler's message
  */
 export async function compileOwn(file: string, readFile?: ReadSource): Promise<Compiled> {
@@ -81,8 +81,8 @@ export async function compileOwn(file: string, readFile?: ReadSource): Promise<C
 const readText = (place: string) => attempt(() => readFileSync(place, 'utf8'));
 
 /**
- * Opens a module that another compiler has written, with the lines of its sources if it names them. @throws
- * ERR_CONFIG with the reason if it cannot be a kernel
+ * Opens a module built by another compiler, with source lines if it has debug information.
+ * @throws ERR_CONFIG with the reason if it cannot be used as a kernel
  */
 async function openCompiled(file: string): Promise<Compiled> {
   const original = readFileSync(file);

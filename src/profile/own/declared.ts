@@ -1,4 +1,4 @@
-// Functions of a kernel's source: in TypeScript, and as C, Rust and Zig declare them.
+// Parses the function signatures in a kernel's source: AssemblyScript, C, Rust or Zig.
 //
 //   float hinge(int rows, const float *x, const int *target)
 //   pub extern "C" fn hinge(rows: i32, x: *const f32, target: *const i32) -> f32
@@ -7,7 +7,7 @@ import { readModule } from '../../wasm/module.ts';
 import type { Compiled } from './compiler.ts';
 import { declaredIn, notesIn, type Declared, type Element, type Parameter } from './notes.ts';
 
-/** Types of numbers by their usual names. */
+/** Maps the type names of these languages to element types. */
 const elements: readonly (readonly [RegExp, Element])[] = [
   [/\b(double|f64)\b/, 'f64'],
   [/\b(float|f32)\b/, 'f32'],
@@ -28,12 +28,12 @@ function parameterOf(text: string): Parameter[] {
   return [{ name, type: element ?? 'i32' }];
 }
 
-/** The function `name` of a source in another language, with the notes above it. */
+/** Finds function `name` in a C, Rust or Zig source, with the `@profile` notes above it. */
 function foreignIn(source: string, name: string): Declared | undefined {
   const found = new RegExp(`\\b${name}\\s*\\(([^)]*)\\)[^;{}()]*\\{`).exec(source);
   if (found === null) return undefined;
   const above = source.slice(0, found.index);
-  // A function and its comment follow an empty line, or the end of the one before.
+  // The function's comment starts after the last blank line, or after the end of the previous function.
   const from = Math.max(above.lastIndexOf('\n\n'), above.lastIndexOf('\n}'), 0);
   const parameters = found[1]!.split(',').flatMap(parameterOf);
   return { name, parameters, notes: notesIn(above.slice(from)) };
@@ -41,12 +41,12 @@ function foreignIn(source: string, name: string): Declared | undefined {
 
 const types = { i: 'word', I: 'i64', f: 'f32', F: 'f64', v: 'v128' } as const;
 
-/** The exported functions of a module; the arguments of one that no source declares are p0, p1 … */
+/** The exported functions of a module. If no source declares a function, its parameters are named p0, p1 … */
 export function declaredBy({ bytes, map }: Pick<Compiled, 'bytes' | 'map'>): readonly Declared[] {
   const { exports, bodies } = readModule(bytes);
   const sources = (map.sourcesContent ?? []).map((text) => text ?? '');
   const known = sources.flatMap(declaredIn);
-  // Linkers add functions whose names begin like this.
+  // Skip the functions that linkers add, whose names begin with `__`.
   const names = [...exports].filter(([name]) => !name.startsWith('__'));
   return names.map(([name, index]) => {
     const { takes } = bodies[index]!.type;

@@ -1,11 +1,11 @@
-// Says in which line a kernel has failed, or which loop it does not leave, from the last records of a call.
+// Uses the last records of a trace to find the line where a kernel failed, or the loop that it is stuck in.
 import { SystemError } from '../../base/errors.ts';
 import type { Placed, Site, Step } from '../../wasm/sites.ts';
 import type { Event } from '../../wasm/trace.ts';
 
 type Trap = WebAssembly.RuntimeError | RangeError;
 
-/** True if WebAssembly has ended a call. */
+/** True for a WebAssembly trap or a stack overflow. */
 export const isTrap = (thrown: unknown): thrown is Trap =>
   thrown instanceof WebAssembly.RuntimeError || thrown instanceof RangeError;
 
@@ -32,13 +32,13 @@ function headOf({ sites }: Placed, loop: number): Site {
   return own.reduce((first, site) => (site.line < first.line ? site : first), own[0]!);
 }
 
-/** Instructions that can fail besides accesses. */
+/** Instructions that can trap, apart from loads and stores. */
 const failing = /^(unreachable|memory\.(copy|fill))$|\.(div|rem)_|\.trunc_f/;
 
-/** Instructions of a function that only stops, such as a panic of Rust. */
+/** The only instructions that occur in an abort function, such as Rust's panic handler. */
 const stopping = /^(unreachable|end|call|local\.get|\w+\.const)$/;
 
-/** The site that has called a function which only stops; undefined if the call has stopped elsewhere. */
+/** If the kernel trapped in an abort function, the site that called it; otherwise undefined. */
 function callerOf({ last, placed: { sites, steps } }: Seen): Site | undefined {
   const own = new Set<Step>();
   for (const body of steps.values()) {
@@ -54,7 +54,7 @@ function callerOf({ last, placed: { sites, steps } }: Seen): Site | undefined {
   return call && sites[call.site];
 }
 
-/** Place at which the call has stopped: its last access, or an instruction after that which can fail. */
+/** The site of the trap: the call's last memory access, or a later instruction that can trap. */
 function stopOf({ last, placed: { sites } }: Seen, isAccess: boolean): Site {
   const access = last[0]!;
   if (isAccess && access.kind === 'access') return sites[access.step.site]!;

@@ -11,7 +11,7 @@ export type HotLoop = {
   /** Names of the loop's instructions. */
   readonly names: readonly string[];
   readonly accesses: readonly Access[];
-  /** Number of sums that the loop carries from round to round. */
+  /** Number of accumulators in the loop. */
   readonly carried: number;
   /** Lines with divisions or square roots, and their share of the time. */
   readonly slow: readonly {
@@ -29,22 +29,22 @@ type Seen = {
   readonly limit: Limit;
 };
 
-/** Least share of the time of a loop that gets hints. */
+/** A loop gets hints only if it takes at least this share of the time. */
 const hotShare = 0.1;
 const slowShare = 0.2;
-/** Share of a limit from which on a kernel cannot be improved much. */
+/** A kernel that reaches this share of a machine limit cannot be improved much. */
 const enoughShare = 0.85;
-/** Number of vector sums that hides the latency of an addition. */
+/** Number of vector accumulators that hides the latency of an addition. */
 const sumsWanted = 4;
 const lineBytes = 64;
-/** Loads of an array take most of the time if it is read this many times over, with this many loads a multiplication. */
+/** A loop is load-bound if it reads an array at least `timesOver` times, with `loadsEach` loads per product or more. */
 const [timesOver, loadsEach] = [4, 1.5];
 
 const isScalarMath = (name: string) => /^f(32|64)\.(add|sub|mul|div|min|max|sqrt)$/.test(name);
 const isVectorMath = (name: string) =>
   /^f\d+x\d+\.(add|sub|mul|div|min|max|sqrt|relaxed_)/.test(name);
 
-/** True if the accesses of a round are adjacent, and followed by those of the next round. A loop may be unrolled. */
+/** True if the loop goes through the array contiguously. An unrolled loop does so with several accesses. */
 function isInRow(access: Access, accesses: readonly Access[]): boolean {
   const { region, distance = 0 } = access;
   const together = accesses.filter((each) => each.region === region && each.distance === distance);
@@ -72,7 +72,7 @@ function sumsHint({ line, names, carried }: HotLoop): Hint | undefined {
   return { line, text };
 }
 
-/** Suggests to use each loaded vector several times. */
+/** Suggests using each loaded vector several times. */
 function reuseHint({ line, names, accesses }: HotLoop): Hint | undefined {
   const products = names.filter((name) => /^f\d+x\d+\.(mul|relaxed_n?madd)$/.test(name)).length;
   const loads = accesses.filter(({ bytes, writes }) => bytes === 16 && !writes);
@@ -102,7 +102,7 @@ function alignmentHint({ line, accesses }: HotLoop): Hint | undefined {
   return { line, text };
 }
 
-/** Suggests to exchange two loops, if the outer loop goes along the rows that the inner loop picks. */
+/** Suggests a loop interchange if the inner loop gathers rows and the outer loop steps along those same rows. */
 function exchangeHint({ line, accesses }: HotLoop): Hint | undefined {
   const picked = accesses.find(({ beside }) => beside !== undefined);
   if (picked === undefined) return undefined;

@@ -12,7 +12,7 @@ export type Inputs = {
 
 const widths: Readonly<Record<Element, number>> = { f32: 4, f64: 8, i32: 4, u16: 2, u8: 1 };
 
-/** The numbers among the arguments; each may depend on those before it. */
+/** Evaluates the scalar arguments. Each may refer to earlier ones. */
 export function numbersOf(args: readonly Argument[], size: number): ReadonlyMap<string, number> {
   const numbers = new Map<string, number>();
   for (const arg of args) {
@@ -37,11 +37,11 @@ function bytesAt(args: readonly Argument[], size: number): number {
   return arrays.reduce((sum, { count, element }) => sum + count * widths[element], 0);
 }
 
-/** The largest size for which the arrays have `bytes` bytes together; undefined if all sizes are fixed. */
+/** The largest size for which the arrays fit into `bytes` bytes together; undefined if all sizes are fixed. */
 export function sizeFor(args: readonly Argument[], bytes: number): number | undefined {
   if (!args.some(({ kind }) => kind === 'size')) return undefined;
   if (bytesAt(args, 2000) === bytesAt(args, 1000)) return 1000;
-  // Multiples of 8, by bisection: arrays may have the square of the size.
+  // Binary search over multiples of 8, because array lengths may be quadratic in the size.
   let [fits, tooMany] = [1, 2 ** 27];
   while (tooMany - fits > 1) {
     const middle = (fits + tooMany) >> 1;
@@ -51,7 +51,7 @@ export function sizeFor(args: readonly Argument[], bytes: number): number | unde
   return 8 * fits;
 }
 
-/** Ratio of the data's bytes for the size `to` to those for the size `from`, without arrays of fixed length. */
+/** Factor by which the data grows when the size goes from `from` to `to`. Arrays of fixed length do not count. */
 export function growthOf(args: readonly Argument[], from: number, to: number): number {
   const fixed = bytesAt(args, 0);
   const before = bytesAt(args, from) - fixed;

@@ -4,8 +4,8 @@
 //   lines   marked at every line: how lines share the time of their loop
 //
 // Processors work on several lines of a loop at once, marks slow short lines down, and compilers move divisions and
-// roots away from their lines. So the share of a line in the time of its loop is an estimate: a range that contains its
-// shares of the samples, of the instructions and of the arithmetic.
+// roots away from their lines. So a line's share of its loop's time is only an estimate. It is reported as a range
+// that covers the line's shares of the samples, of the instructions and of the arithmetic.
 import { dataSizes } from '../sizes.ts';
 import { isSlow } from '../../wasm/opcodes.ts';
 import { repeated } from '../../wasm/repeat.ts';
@@ -16,17 +16,17 @@ import type { Site } from '../../wasm/sites.ts';
 
 export type Share = {
   readonly share: number;
-  /** The least and the greatest share that the measurements allow. */
+  /** Lower and upper bound on the share. */
   readonly between: readonly [least: number, most: number];
-  /** True if the share may be wrong by more than 5 points. */
+  /** True if the share may be wrong by more than 5 percentage points. */
   readonly isEstimate: boolean;
 };
 
-/** Lines are sampled with data of this size, which fits into the second cache. */
+/** Lines are sampled with data of this size, which fits into the L2 cache. */
 const sampledBytes = dataSizes[1];
 const batchNs = 1e6;
 
-/** Shorter calls overlap: the processor begins a call before the previous one has ended. */
+/** Calls shorter than this overlap in the processor's pipeline, which makes the samples unreliable. */
 const overlappingNs = 1000;
 
 /** Starts a thread that samples the cells at `at`. */
@@ -47,14 +47,14 @@ function sampleCopy(
   return sampleWhile(lab.memory, at, { sites, start, run });
 }
 
-/** Cost of a division or square root, in other instructions. */
+/** A division or square root costs as much as this many other instructions. */
 const slowCost = 10;
 const costOf = ({ code }: Site): number =>
   code.reduce((sum, { opcode: { name } }) => sum + (isSlow(name) ? slowCost : 1), 0);
 
 const sumOf = (values: readonly number[]): number => values.reduce((sum, one) => sum + one, 0);
 
-/** Share of a loop below which its lines cannot be wrong by much. */
+/** If a loop takes less than this share of the time, the shares of its lines cannot be far off. */
 const smallShare = 0.08;
 
 const isArithmetic = (name: string) =>
@@ -64,8 +64,8 @@ const partsOf = (weights: readonly number[]): readonly number[] =>
   weights.map((weight) => weight / Math.max(1, sumOf(weights)));
 
 /**
- * Estimates how the sites of a loop share its time, as parts of 1: by samples, by instructions, and by arithmetic
- * alone, since a processor does other instructions meanwhile. `best` is the likeliest estimate.
+ * Three estimates of how a loop's time divides among its sites: by samples, by instruction count, and by arithmetic
+ * instructions alone (the processor runs the others in parallel). Each sums to 1. `best` is the likeliest estimate.
  */
 function within(sites: readonly Site[], counts: readonly number[]) {
   const byCost = partsOf(sites.map(costOf));
@@ -78,7 +78,7 @@ function within(sites: readonly Site[], counts: readonly number[]) {
   return { all: [byCost, bySamples, byArithmetic], best: isMoved ? byCost : bySamples };
 }
 
-/** Largest error of a share that was counted in `samples` samples, with 99.7 % certainty. */
+/** Three standard errors (99.7 % confidence) of a share that is estimated from `samples` samples. */
 const errorOf = (share: number, samples: number) => 3 * Math.sqrt((share * (1 - share)) / samples);
 
 /** Shares of all sites; `loops`: the number of each site's loop. Pure. */

@@ -2,7 +2,7 @@
 //
 //   0x1846a8243808   1a9  c4a17a102437   vmovss xmm4,[rdi+r12*1]        Source positions:  1a9 → 248
 //
-// V8 knows only the places of loads, stores and calls: other instructions stand with the one before them.
+// V8 records source positions only for loads, stores and calls. Other instructions inherit the preceding position.
 import { execFile } from 'node:child_process';
 import type { SourceMapPayload } from 'node:module';
 import { hostFlags } from '../../launcher/fork-host.ts';
@@ -14,7 +14,7 @@ export type MachineCode = {
   readonly instructions: readonly string[];
   /** Moves between registers and the stack. */
   readonly spills: number;
-  /** Jumps to a trap, when an address is beyond the memory or a division has no result. */
+  /** Bounds checks and division checks: jumps to a trap. */
   readonly checks: number;
 };
 
@@ -23,9 +23,9 @@ type Instruction = { readonly at: number; readonly text: string };
 /** A function as V8 prints it. */
 type Printed = {
   readonly instructions: readonly Instruction[];
-  /** Places of instructions that V8 knows, each with the place of the WebAssembly in its function. */
+  /** V8's source positions: pairs of a machine code offset and a byte offset in the WebAssembly function. */
   readonly positions: readonly (readonly [at: number, wasm: number])[];
-  /** Beginning of the code that hardly ever runs, such as traps. */
+  /** Offset where the cold code begins, such as traps. */
   readonly end: number;
 };
 
@@ -47,11 +47,11 @@ function compilePrinting(bytes: Uint8Array): Promise<string> {
 
 const hex = (text: string) => Number.parseInt(text, 16);
 
-/** Alignment, and the end of a function. */
+/** Matches padding and the function's epilogue. */
 const isFrame = /^(nop|ret|pop|movq rsp|mov sp)/;
-/** In each round V8 checks whether the program is to be interrupted: a comparison with the stack's limit, and a jump. */
+/** V8 checks for interrupts in every loop iteration, by comparing the stack pointer with a limit and jumping. */
 const isStackCheck = (before: string | undefined) => /^cmp.* rsp|^cmp sp/.test(before ?? '');
-/** Place that a jump goes to; 0 for other instructions. */
+/** Target offset of a jump; 0 for other instructions. */
 const targetOf = ({ text }: Instruction): number => hex(/<\+0x(\w+)>/.exec(text)?.[1] ?? '0');
 
 function printedIn(text: string): Printed {
@@ -75,7 +75,7 @@ const isSpill = (text: string) =>
 
 type Growing = { readonly instructions: string[]; spills: number; checks: number };
 
-/** The instructions of a function, by line. */
+/** Adds a function's instructions to `lines`, grouped by source line. */
 function addLines(
   lines: Map<string, Growing>,
   { instructions, positions, end }: Printed,
@@ -96,8 +96,8 @@ function addLines(
 }
 
 /**
- * Compiles a module. The returned function has the machine code of a kernel by `source:line`; undefined if this
- * Node.js does not print it.
+ * Compiles a module, and returns a function that gives a kernel's machine code by `source:line`. Returns undefined if
+ * this Node.js does not print machine code.
  */
 export async function openMachineCode({
   bytes,

@@ -1,4 +1,4 @@
-// Marks where a kernel is: a copy of it writes its current site to a cell, and another thread samples that cell
+// Instruments a kernel for sampling: a copy of it writes its current site to a cell, which another thread samples
 // (sampler.ts).
 //
 //   kernel   … [cell ← 4] f32.load f32.load f32.mul [cell ← 5] f32.div …
@@ -26,7 +26,7 @@ const asInteger: Readonly<Partial<Record<Letter, readonly number[]>>> = {
 
 type Result = { readonly local: number; readonly convert: readonly number[] };
 
-/** Writes `site` to the cell when `result` is computed: site | (result & zero). */
+/** Code that writes `site` to the cell, but only after `result` is computed: site | (result & zero). */
 function mark(site: number, cell: number, zero: number, result: Result | undefined): number[] {
   const waits = result && [
     0x20,
@@ -60,7 +60,7 @@ const barrier = (cell: number, zero: number): readonly number[] => [
   0x0b,
 ];
 
-/** Types of numbers that marks wait for. */
+/** A mark can depend on results of these types: f32, f64 and v128. */
 const awaited: readonly Letter[] = ['f', 'F', 'v'];
 
 function markedBody({ locals, type }: Body, steps: readonly Step[], cell: number): NewBody {
@@ -70,11 +70,11 @@ function markedBody({ locals, type }: Body, steps: readonly Step[], cell: number
   };
   const letters = new Set(steps.flatMap(({ instruction: { opcode } }) => opcode.gives));
   const main = awaited.findLast((letter) => letters.has(letter));
-  // Takes the last result of the kernel's main type after a branch, as V8 moves arithmetic from round to round.
+  // After a branch, marks depend on the last result of the kernel's main type: V8 moves arithmetic across iterations.
   const latest = main && held(main);
   let last = -1;
   let result = latest;
-  // The cell after that of the site is always 0.
+  // Load the opaque zero from `cell + 4`, which is always 0.
   const code = [0x41, 0, 0x28, 2, ...unsigned(cell + 4), 0x21, ...unsigned(zero)];
   for (const { instruction, site, begins } of steps) {
     const { opcode, bytes } = instruction;

@@ -1,5 +1,5 @@
-// Profiles one kernel of a user's module, in a thread of the profiling process: its times at sizes from a cache to
-// memory, the lines that take them, its memory accesses, and whether its results are right.
+// Profiles one kernel of a user's module, in a thread of the profiling process. Measures its time at each data size,
+// each line's share of that time, and its memory accesses, and checks its results against a reference.
 import type { SourceMapPayload } from 'node:module';
 import { SystemError } from '../../base/errors.ts';
 import { Lab } from '../kernel-lab.ts';
@@ -38,7 +38,7 @@ export type OwnSize = {
   readonly referenceNs: number | undefined;
   readonly work: Work;
   readonly limit: Limit;
-  /** Work inside the core during this time. */
+  /** The largest bottleneck inside the core, as a share of the time. */
   readonly cause: Cause;
 };
 
@@ -54,9 +54,9 @@ export type OwnProfile = {
   readonly sizes: readonly OwnSize[];
   readonly sites: readonly SiteFacts[];
   readonly accesses: readonly Access[];
-  /** Values that each innermost loop carries from round to round, by its place. */
+  /** Loop-carried dependencies of each innermost loop, keyed by the loop's code offset. */
   readonly chains: ReadonlyMap<number, Chains>;
-  /** Number of rounds of each loop in a call, by its place. */
+  /** Iterations of each loop per call, keyed by the loop's code offset. */
   readonly rounds: ReadonlyMap<number, number>;
   readonly outside: Facts['outside'];
   readonly comparison: Comparison | undefined;
@@ -64,7 +64,7 @@ export type OwnProfile = {
   readonly others: number;
 };
 
-/** Measuring time for a size. */
+/** Time budget for measuring one data size. */
 const timesMs = 25;
 
 type Measured = {
@@ -107,7 +107,7 @@ const sitesOf = ({ placed }: Bench, shares: readonly Share[]): SiteFacts[] =>
     return { source, line, loop, ...shares[i]!, names: code.map(({ opcode }) => opcode.name) };
   });
 
-/** Values that each innermost loop carries from round to round. */
+/** The loop-carried dependencies of each innermost loop. */
 function chainsIn({ module, placed }: Bench): Map<number, Chains> {
   const outer = new Set(placed.around.values());
   const carried = new Map<number, Chains>();
@@ -120,7 +120,7 @@ function chainsIn({ module, placed }: Bench): Map<number, Chains> {
   return carried;
 }
 
-/** The work inside the core of a call whose accesses, loops and rounds are known. */
+/** Totals the loads and stores of one call, and the latency of its dependency chains. */
 function innerWorkOf(
   accesses: readonly Access[],
   chains: ReadonlyMap<number, Chains>,
@@ -133,7 +133,7 @@ function innerWorkOf(
   };
 }
 
-/** The error of a kernel that fails on more data, since it does not keep to its arrays. */
+/** The error for a kernel that accesses memory outside its arrays, and traps on larger data. */
 function outsideFault({ name }: OwnKernel, { region, writes }: Outside, cause: unknown): Error {
   const what = `${name} ${writes ? 'writes' : 'reads'} far outside of ${region.name}`;
   const next = `say how long it is: --set ${region.name}=f32[…]`;

@@ -3,9 +3,9 @@
 //   /** … @profile columns=100 x=f32[rows*columns] target=i32[rows]<2 */
 //   export function hinge(rows: i32, columns: i32, x: usize, target: usize, w: usize): f64
 //
-// A note gives a number, or an array by type and length; behind it `<N`, integers below N, or `+N`: 0, N, 2N …
-// Lengths are products and sums of numbers and of other arguments. Without a note, names decide: those of a
-// program's blocks of rows have their meaning there, any other pointer is f32.
+// A note gives a number, or an array's type and length. After an array, `<N` means random integers below N, and `+N`
+// means 0, N, 2N … Lengths are sums of products of numbers and other arguments. Without a note, the name decides: a
+// pointer named like a field of a program's row blocks has that field's meaning, and any other pointer is f32.
 import { refuse, SystemError } from '../../base/errors.ts';
 
 export type Element = 'f32' | 'f64' | 'i32' | 'u16' | 'u8';
@@ -32,7 +32,7 @@ export type Parameter = {
   readonly name: string;
   /** As in AssemblyScript; `word`: 32 bits, a number or an address. */
   readonly type: string;
-  /** Type of the numbers that it points to, if known. */
+  /** For a pointer, its element type, if known. */
   readonly element?: Element;
 };
 export type Declared = {
@@ -70,16 +70,16 @@ const isWhole = ({ type }: Parameter) => /^[iu](8|16|32|64)$|^[iu]size$|^bool$|^
 const widthNames = ['columns', 'stride', 'd', 'K', 'k', 'rank', 'width'];
 const entriesEach = 32;
 
-/** Types of arrays that are named like the arrays of a program's blocks of rows (docs/reference/programs.md). */
+/** Dimensions for arrays that are named like the fields of a program's row blocks (docs/reference/programs.md). */
 type Blocks = {
   readonly rows: Amount;
-  /** Distance from a dense row to the next. */
+  /** Stride of dense rows, in elements. */
   readonly stride: Amount;
   readonly columns: Amount;
   readonly sparse: boolean;
 };
 
-/** The usual name of an argument: Rust writes row_start. */
+/** Converts a name to camel case: Rust writes row_start for rowStart. */
 const usualName = (name: string) =>
   name.replaceAll(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
 
@@ -119,14 +119,14 @@ function read(kernel: string, { name, type }: Parameter, text: string): Argument
   throw new SystemError('ERR_CONFIG', message);
 }
 
-/** Replaces the type of numbers in the note of an array. A bound is left out, since it is for integers. */
+/** Replaces the element type in an array's note. Drops a `<N` or `+N` suffix, which is meant for the original type. */
 function ofElement(text: string, element: Element | undefined): string {
   if (element === undefined || text.startsWith(element)) return text;
   return text.replace(/^\w+(\[.*\]).*$/, `${element}$1`);
 }
 
 /**
- * The arguments of a kernel. `given`: notes from the command line, which come first. @throws ERR_CONFIG for an
+ * The arguments of a kernel. `given`: notes from the command line, which take precedence. @throws ERR_CONFIG for an
  * invalid note, and for a number without a value
  */
 export function argumentsOf(
@@ -168,9 +168,9 @@ export function argumentsOf(
   return { name: kernel, args };
 }
 
-/** The value of an amount, given the numbers among the arguments. @throws ERR_CONFIG for other names */
+/** The value of an amount, given the scalar arguments. @throws ERR_CONFIG for other names */
 export function amountOf(amount: Amount, numbers: ReadonlyMap<string, number>): number {
-  // 1e+3 is no sum.
+  // Checked first, so that 1e+3 is not split at the `+`.
   if (isNumber(amount)) return Number(amount);
   const factor = (word: string): number => {
     const value = numbers.get(word) ?? (isNumber(word) ? Number(word) : undefined);

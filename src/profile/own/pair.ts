@@ -1,7 +1,7 @@
-// Times two versions of kernels on the same data, in turns: one run of several. Every run is a process of its own,
-// since the places of code and data in memory change from process to process, and times with them.
+// One run of a comparison: times two versions of each kernel alternately, on the same data. Every run has its own
+// process, since the memory layout of code and data varies between processes and affects the times.
 //
-// Samples are processor time, which does not go on while another program has the processor.
+// Samples measure processor time, so time that goes to other programs does not count.
 import { Lab } from '../kernel-lab.ts';
 import { processorMs, watchLoad } from '../load.ts';
 import { repeated } from '../../wasm/repeat.ts';
@@ -36,21 +36,21 @@ export type PairRun = {
   readonly others: number;
 };
 
-/** Processor time of a sample: the system counts it in microseconds. */
+/** Processor time per sample. The system's resolution is a microsecond. */
 const sampleMs = 2;
 /** Samples of each version. */
 const samples = 6;
-/** Data that a call takes longer for is left out, unless there is no smaller one. */
+/** A data size is skipped if a call takes longer than this. The smallest size is always timed. */
 const callMsMost = 100;
 
-/** Processor time of a call in milliseconds, as the mean of `times`. */
+/** Processor time of a call in milliseconds, averaged over `times` calls. */
 function sample(run: (times: number) => void, times: number): number {
   const began = processorMs();
   run(times);
   return (processorMs() - began) / times;
 }
 
-/** Number of calls that take as long as a sample; 1 for long ones. */
+/** Finds how many calls fill a sample (at least 1), and the time per call. */
 function callsFor(run: (times: number) => void): { times: number; ms: number } {
   for (let times = 1; ; times *= 4) {
     const ms = sample(run, times);
@@ -65,7 +65,7 @@ type Pair = {
   readonly changed: ReadonlySet<string | undefined>;
 };
 
-/** The least time of each version; undefined if a call takes longer than `mostMs`. */
+/** The minimum time of each version; undefined if a call takes longer than `mostMs`. */
 function timesAt(
   { bench, versions, changed }: Pair,
   bytes: number,

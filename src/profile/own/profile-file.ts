@@ -30,7 +30,7 @@ export type Profiled = {
   readonly text: string;
   /** The results in `text` as objects, one for each kernel. */
   readonly events: readonly object[];
-  /** Nanoseconds of a call with data of the second cache, by kernel. */
+  /** Nanoseconds per call at the L2 data size, by kernel. */
   readonly ns: ReadonlyMap<string, number>;
   readonly compiled: Compiled;
   readonly kernels: readonly OwnKernel[];

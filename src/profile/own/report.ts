@@ -1,5 +1,5 @@
-// The profile of a user's kernel, for people and for programs: its times, its lines with their share beside the source
-// and the WebAssembly, and hints.
+// Prints the profile of a user's kernel as text or JSON: its times, each source line with its share of the time and
+// its WebAssembly, and hints.
 import { columnsText, digits, limitText, ratesText, sizeText } from '../figures.ts';
 import { loadWarning } from '../load.ts';
 import { inSecondCache } from '../sizes.ts';
@@ -46,7 +46,7 @@ function hotLoops({ sites, accesses, chains, rounds }: OwnProfile): HotLoop[] {
   });
 }
 
-/** Hints for a kernel, from the measurements of its loops; those for its hottest line come first. */
+/** Hints for a kernel, from the measurements of its loops, sorted by line, hottest first. */
 function hintsOf({ profile }: Shown): readonly Hint[] {
   const { limit } = inSecondCache(profile.sizes);
   const hints = hintsFor({ loops: hotLoops(profile), limit });
@@ -112,7 +112,7 @@ const noMachineText = 'This Node.js does not print machine code.\n';
 
 const hintText = ({ line, text }: Hint) => `  ${line > 0 ? `line ${line}: ` : ''}${text}\n`;
 
-/** `hinge, columns 64`: the kernel and the numbers among its arguments. */
+/** `hinge, columns 64`: the kernel's name and its scalar arguments. */
 export function kernelTitle({ name, args }: OwnKernel): string {
   const numbers = numbersOf(args, 0);
   const given = args.flatMap((arg) =>
@@ -121,7 +121,7 @@ export function kernelTitle({ name, args }: OwnKernel): string {
   return [name, ...given].join(', ');
 }
 
-/** Everything about a kernel. */
+/** The full text report for one kernel. */
 export function ownText(shown: Shown): string {
   const { kernel, profile } = shown;
   const hints = hintsOf(shown);
@@ -143,7 +143,7 @@ export function ownText(shown: Shown): string {
   ].join('');
 }
 
-/** The object that `--json` prints. Times are nanoseconds of a call, shares parts of 1. */
+/** The object that `--json` prints. Times are in nanoseconds per call; shares are between 0 and 1. */
 export function ownEvent(shown: Shown): object {
   const { kernel, profile, reference } = shown;
   const { sizes, sites, outside, comparison, others } = profile;

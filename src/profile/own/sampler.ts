@@ -3,28 +3,28 @@
 //   this thread   │ batch 1 │ batch 2 ──── another program ──── │ batch 3 │
 //   sampler         ▲ ▲ ▲ ▲   ▲ ▲ ▲   ▲   ▲   ▲   ▲   ▲   ▲ ▲ ▲   ▲ ▲ ▲ ▲
 //
-// A kernel that another program interrupts stays at its line, and samples go on. So only batches count in which the
-// kernel had its processor all the time.
+// While the kernel's thread is preempted, the sampler keeps counting the same line. So a batch counts only if the
+// thread ran without interruption.
 
 import { readFileSync } from 'node:fs';
 
-/** Cells of the two threads: the site, flags for the sampler's start and end, the batch, and its counts. */
+/** Indices of the shared i32 cells: current site, the sampler's start and stop flags, current batch, sample counts. */
 const [siteCell, begunCell, endCell, batchCell, countCells] = [0, 16, 32, 33, 48];
 const batchesMost = 1024;
 export const samplerBytes = (sites: number): number => 4 * (countCells + batchesMost * sites);
 
-/** Mean time between samples: with less, the kernel would wait for its own cell. */
+/** Mean time between samples. Sampling faster would slow the kernel, by contention for the cell. */
 const everyNs = 10_000;
-/** Time for all batches, and the longest if other programs interrupt many. */
+/** Usual sampling time, and the maximum if many batches are interrupted. */
 const [wantedMs, longestMs] = [120, 5000];
-/** Share of a batch that a thread may wait for its processor. */
+/** A batch counts as interrupted if the thread waited for a processor for more than this share of it. */
 const waitedMost = 0.02;
-/** A batch that takes this many times as long as the shortest counts as interrupted, where the system does not tell. */
+/** Fallback if the OS reports no waiting time: a batch this many times as long as the shortest was interrupted. */
 const interrupted = 1.15;
-/** Samples after which a share is right within 4 points, with 99.8 % of certainty. */
+/** With this many samples a share is accurate to 4 percentage points, at 99.8 % confidence. */
 const samplesWanted = 1500;
 
-/** The thread that samples. It does so at random times, since kernels do the same again and again. */
+/** The sampling thread. Its intervals are random, so that they do not fall in step with the kernel's loops. */
 export function runSampler(memory: WebAssembly.Memory, at: number): void {
   const cells = new Int32Array(memory.buffer, at);
   const sites = Atomics.load(cells, endCell + 2);
@@ -54,7 +54,7 @@ function delayMs(): number | undefined {
 
 type Batch = { readonly ms: number; readonly waitedMs: number | undefined };
 
-/** Numbers of the batches that nothing interrupted, from 1 on. */
+/** The 1-based indices of the uninterrupted batches. */
 function wholeOnes(batches: readonly Batch[]): readonly number[] {
   const shortest = Math.min(...batches.map(({ ms }) => ms));
   return batches.flatMap(({ ms, waitedMs }, i) => {
@@ -67,7 +67,7 @@ function wholeOnes(batches: readonly Batch[]): readonly number[] {
 export type Samples = {
   /** Number of samples of each site. */
   readonly counts: readonly number[];
-  /** False if others interrupted so often that the counts say little. */
+  /** False if so many batches were interrupted that the counts are unreliable. */
   readonly areEnough: boolean;
 };
 
@@ -78,7 +78,7 @@ type Sampled = {
   readonly run: () => void;
 };
 
-/** Runs a marked kernel while another thread samples it. `at`: place of the cells, zeroed. */
+/** Runs a marked kernel while another thread samples it. `at`: address of the zeroed cells. */
 export function sampleWhile(
   memory: WebAssembly.Memory,
   at: number,
@@ -98,7 +98,7 @@ export function sampleWhile(
   const counted = (): Samples => {
     const counts = countIn(wholeOnes(batches));
     const samples = counts.reduce((sum, count) => sum + count, 0);
-    // If all batches were interrupted, their counts must do.
+    // If all batches were interrupted, use their counts anyway.
     return {
       counts: samples > 0 ? counts : countIn(batches.map((_, i) => i + 1)),
       areEnough: samples >= samplesWanted,

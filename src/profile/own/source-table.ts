@@ -1,5 +1,5 @@
-// The source of a kernel, line by line: its measurements, and a table of each line with its share of the time and what
-// it became, in WebAssembly and in machine code.
+// Sums a kernel's measurements by source line, and prints them as a table: each line with its share of the time, its
+// WebAssembly and its machine code.
 import { basename } from 'node:path';
 import type { Share } from './lines.ts';
 import type { MachineCode } from './machine-code.ts';
@@ -31,10 +31,10 @@ export function sourceLines(sites: readonly SiteFacts[]): ReadonlyMap<string, So
 }
 
 const isMove = /^(local\.|i32\.const|end$|block$|loop$|br$|if$|else$|f..\.const)/;
-/** Machine instructions that are listed; `--json` has all. */
+/** Maximum number of machine instructions listed per line; `--json` has all. */
 const listedMost = 32;
 
-/** Instructions in the text format of modules, without those that only move numbers. */
+/** Lists WebAssembly instructions by name, leaving out locals, constants and block structure. */
 const wasmText = (names: readonly string[]): string =>
   names.filter((name) => !isMove.test(name)).join(' ');
 
@@ -52,7 +52,7 @@ export function machineText({ instructions, spills, checks }: MachineCode): stri
   return `${counts.join(', ')}: ${listed.join('; ')}`;
 }
 
-/** Breaks a text into lines of `width` characters behind an indent, with a line feed before each. */
+/** Wraps a text into indented lines of at most `width` characters, each preceded by a line feed. */
 function indented(text: string, indent: number, width: number): string {
   const lines: string[] = [];
   for (const word of text.split(' ')) {
@@ -64,9 +64,9 @@ function indented(text: string, indent: number, width: number): string {
   return lines.map((line) => `\n${' '.repeat(indent)}${line}`).join('');
 }
 
-/** Least share of a line that is listed, of one whose WebAssembly is shown, and its machine code. */
+/** Minimum share of the time for a line to be listed, to show its WebAssembly, and to show its machine code. */
 const [shownShare, codeShare, machineShare] = [0.01, 0.05, 0.2];
-/** Longest code beside a line; longer code is below it. */
+/** WebAssembly up to this length is printed beside its source line, longer code below it. */
 const codeWidth = 44;
 
 type Row = {
@@ -96,10 +96,10 @@ function rowText({ line, text, seen }: Row, width: number, { machine, columns }:
   return start + text + indented(code, indent, columns) + below;
 }
 
-/** Lines around the lines that take time, for orientation. */
+/** Number of context lines around each hot line. */
 const context = 3;
 
-/** The lines of a file that take time, with those around them; without its text only those. */
+/** A table of a file's hot lines, with context if the source text is available. */
 export function sourceTable(
   { source, text }: { readonly source: string; readonly text: readonly string[] },
   shown: Shown,

@@ -52,7 +52,7 @@ function drawStacks(): void {
   sayFound();
 }
 
-/** Shows the share of the time with a searched frame: nested ones count once. */
+/** Shows the share of time spent in frames that match the search. Nested matches count once. */
 function sayFound(): void {
   if (search.value.trim() === '') {
     said.textContent = `${timeText(totals[0]!)} together`;

@@ -16,7 +16,7 @@ export class Axis {
     this.#graphs.push(draw);
   }
 
-  /** The whole axis: 0 to `end`. */
+  /** Sets the full range to 0 … `end`, and shows all of it. */
   measure(end: number): void {
     this.#end = end;
     this.show(0, end);
@@ -58,13 +58,13 @@ const font = `${letterPixels}px system-ui, -apple-system, 'Segoe UI', Roboto, sa
 type Ink = Kind | 'found' | 'ink';
 const inks: readonly Ink[] = [...(Object.keys(kinds) as Kind[]), 'found', 'ink'];
 
-/** A colour of the style sheet, as a canvas takes it: one of light and dark. */
+/** Resolves a CSS colour variable for the current light or dark scheme, so that a canvas can use it. */
 function colorOf(element: HTMLElement, name: Ink): string {
   element.style.color = `var(--${name})`;
   return getComputedStyle(element).color;
 }
 
-/** The first item of a sorted list that is above `value`. */
+/** Index of the first item of a sorted list that is above `value`. */
 function firstAbove(list: readonly number[], value: number): number {
   let [low, high] = [0, list.length];
   while (low < high) {
@@ -234,7 +234,7 @@ export class Flame {
     return level && { depth: other, i: firstAbove(level.to, at) };
   }
 
-  /** The widest box on top of this one. */
+  /** The widest child of this box. */
   #below({ depth, i }: Box): Box | undefined {
     const { from, to } = this.#levels[depth]!;
     const level = this.#levels[depth + 1];

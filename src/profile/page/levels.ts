@@ -1,6 +1,6 @@
 // Stacks as boxes, a row for each depth, for flame graphs. Pure.
 //
-//   depth 0   │ all                       │     boxes of a depth stand in order and never overlap
+//   depth 0   │ all                       │     boxes of one depth are sorted and never overlap
 //   depth 1   │ push          │ idle  │
 //   depth 2   │ mlr_gradient │
 import type { Lane, Lanes } from '../lanes.ts';
@@ -27,7 +27,7 @@ function boxAt(levels: Growing[], depth: number, box: readonly [number, number, 
   }
 }
 
-/** A lane over time, in microseconds since the first one began; `pathTo`: the boxes of a stack. */
+/** A lane's boxes over time, in microseconds since the first lane began. `pathTo` gives a stack's nodes to draw. */
 function boxesOf({ beganUs, runs }: Lane, pathTo: (node: number) => readonly number[]) {
   const levels: Growing[] = [];
   let at = beganUs;
@@ -49,7 +49,7 @@ export const overTime = ({ parents }: Lanes, lane: Lane): readonly Level[] =>
 /** Only the top frame of each stack. */
 export const topOverTime = (lane: Lane): readonly Level[] => boxesOf(lane, (top) => [top]);
 
-/** The time of every node, including those above it, over all of `lanes`. */
+/** Total time of every node, including its descendants, summed over `lanes`. */
 export function totalsOf(
   { parents }: Lanes,
   lanes: readonly Lane[],

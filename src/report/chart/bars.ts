@@ -1,14 +1,14 @@
-// A chart of grouped bars: a value for each series at each place of the x axis, with the spread of its seeds.
+// A chart of grouped bars: one bar per series in each group, with whiskers for the spread over seeds.
 import { element, framed, plotOf, textAt } from '../../base/chart/frame.ts';
 import { linear } from '../../base/chart/scale.ts';
 import type { Chart, Look } from '../figure.ts';
 import { spreadOf } from '../spread.ts';
 
 type Bars = {
-  /** Name in the data. */
+  /** Name of the chart in the exported data. */
   readonly id: string;
   readonly title: string;
-  /** Names of the groups, and of the measured value. */
+  /** Axis labels. */
   readonly labels: readonly [x: string, y: string];
   readonly groups: readonly string[];
   readonly series: readonly {
@@ -22,7 +22,7 @@ type Bars = {
   readonly bound?: { readonly after: number; readonly name: string };
 };
 
-/** Share of a group's room that its bars take. */
+/** Share of a group's width that its bars fill. */
 const filled = 0.8;
 
 export function barChart(options: Bars): Chart {
@@ -40,7 +40,7 @@ export function barChart(options: Bars): Chart {
   const bars = series.flatMap((one) =>
     one.values.map((own, group) => {
       if (own === undefined) return '';
-      // The bars that a group has share its room.
+      // The group's width is divided among the bars that are present.
       const beside = series.filter(({ values }) => values[group] !== undefined);
       const width = (filled * room) / beside.length;
       const { low, middle, high } = spreadOf(own);

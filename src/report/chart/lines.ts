@@ -9,13 +9,13 @@ export type Series = {
   readonly look: Look;
   /** The curve of each seed. */
   readonly runs: readonly { readonly seed?: number; readonly points: readonly Point[] }[];
-  /** The curve ends where it left the chart. */
+  /** If true, the curve is cut off where it leaves the chart, and ends in a cross. */
   readonly diverged?: boolean;
-  /** The curve is there for comparison, and has no data. */
+  /** Set for a reference curve, which is left out of the exported data. */
   readonly isGuide?: true;
 };
 
-/** A horizontal line for comparison; its name stands where curves leave room. */
+/** A horizontal reference line, with its label above or below it. */
 type Level = {
   readonly at: number;
   readonly name: string;
@@ -23,7 +23,7 @@ type Level = {
 };
 
 type Lines = {
-  /** Name in the data. */
+  /** Name of the chart in the exported data. */
   readonly id: string;
   readonly title: string;
   readonly x: Axis;

@@ -1,5 +1,5 @@
-// A map of a plane whose axes are logarithmic and alike, for a value that depends on the ratio y : x alone: a diagonal band
-// for each ratio, and marks for single places.
+// A heat map for a value that depends only on the ratio y : x. Both axes have the same logarithmic scale, so each ratio
+// is a diagonal band. Single points can be marked.
 import { element, framed, plotOf, textAt, type Panel } from '../../base/chart/frame.ts';
 import type { Look } from '../figure.ts';
 
@@ -14,7 +14,7 @@ export type Band = {
 
 export type Mark = { readonly x: number; readonly y: number; readonly text: string };
 
-/** Shift of the numbers along their bands, out of the middle, where marks are. */
+/** Labels are shifted by this much along their bands, to keep the middle free for marks. */
 const aside = 0.17;
 
 type Place = readonly [u: number, v: number];
@@ -34,7 +34,7 @@ function cornersOf(low: number, high: number): readonly Place[] {
   ];
 }
 
-/** Draws `bands` by their ratios: they meet in the middle between two ratios, and the outer ones fill the corners. */
+/** Draws `bands`, sorted by ratio. Neighbours meet halfway between their ratios; the outer bands fill the corners. */
 export function planeChart(panel: Panel, bands: readonly Band[], marks: readonly Mark[]): string {
   const { across, up, placeOf } = plotOf(panel);
   const { from, to } = panel.x.scale;

@@ -39,7 +39,7 @@ function shares(seen: readonly Seen[], near: number, { of: placeOf }: Against): 
   return { ssp: of('ssp'), essp: of('essp') };
 }
 
-/** Distances from the optimum, whose objective is `least`. */
+/** Each policy's curves of the objective minus its optimum, `least`. */
 function seriesOf(seen: readonly Seen[], least: number, against: Against): readonly Series[] {
   return policies.map(({ name, consistency, look }) => {
     const runs = seen.map(({ seed, lines }) => {

@@ -1,4 +1,4 @@
-// Time to the same model by the number of hosts, for more hosts than there are: simulated, with real data and
+// Training time against the number of hosts. The hosts are simulated, so there can be many, with real data and
 // updates (Ho et al. 2013).
 import { lineChart, type Series } from '../chart/lines.ts';
 import { logarithmic } from '../../base/chart/scale.ts';
@@ -10,7 +10,7 @@ import { scenes, type Scene } from './simulated.ts';
 const partitions = 64;
 /** Step size at which both policies converge well: the default is three times as large. */
 const calmRate = 1;
-/** Least speed-up with essp: as a share of the number of hosts, and as a multiple of that with bsp. */
+/** Speed-up that essp must reach. `calm`: as a share of the number of hosts. `stalls`: as a multiple of bsp's. */
 const least = { calm: 0.7, stalls: 1.25 } as const;
 const policies = [
   { name: 'bsp', consistency: 'bsp', look: 0 },

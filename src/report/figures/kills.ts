@@ -1,4 +1,4 @@
-// The objective against time while hosts are killed, and while none is: the same model in the end.
+// The objective against time, with and without killed hosts. Both runs should end with the same model.
 import { lineChart } from '../chart/lines.ts';
 import { linear } from '../../base/chart/scale.ts';
 import { words, type Drawn, type Extent, type Figure, type Look } from '../figure.ts';

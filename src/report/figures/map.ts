@@ -1,5 +1,5 @@
-// The time of stale reads to the optimum's neighbourhood, as a share of that of bsp, by the price of computing and of the
-// network. On virtual time it depends on their ratio alone; real hosts show where this machine lies, and whether it holds.
+// Time to get near the optimum with essp, relative to bsp, as a function of push time and message latency. In
+// simulation it depends only on their ratio. Runs on real hosts place this machine on the map and check the simulation.
 import { logarithmic } from '../../base/chart/scale.ts';
 import type { SimulatedPolicy } from '../../jobs/job.ts';
 import { planeChart, type Band } from '../chart/plane.ts';
@@ -12,7 +12,7 @@ import { optimumOf, optimumRun, trainingsOf, type Training } from './trainings.t
 
 /** Clocks that reads may lag: the default of four hosts. */
 const staleness = 2;
-/** Duration of a message as a multiple of that of a push, with the texts of both options. */
+/** Ratios of message latency to push time (1 ms), each with its value for --latency. */
 const prices = [
   { ratio: 0.01, latency: '10us' },
   { ratio: 0.1, latency: '100us' },
@@ -22,7 +22,7 @@ const prices = [
 ] as const;
 type Price = (typeof prices)[number];
 const pricesOf = ({ quick }: Extent) => (quick ? prices.slice(1, 4) : prices);
-/** All trainings without stalls; with stalls the first one alone, since the cost of stalls depends little on the model. */
+/** One map per training without stalls. Only the first also gets one with stalls: their cost varies little by model. */
 const mapsOf = (extent: Extent) => {
   const [calm, stalls] = scenes;
   const trainings = trainingsOf(extent);
@@ -30,7 +30,7 @@ const mapsOf = (extent: Extent) => {
   return extent.quick ? all : [...all, { training: trainings[0]!, scene: stalls as Scene }];
 };
 
-/** Largest share of bsp's time for essp: `gain` where a message takes as long as a push or longer, `loss` everywhere. */
+/** Limits on essp's time relative to bsp: `gain` where latency is at least the push time, `loss` everywhere. */
 const most = { gain: 0.8, loss: 1.1 } as const;
 
 function simulated(
@@ -51,7 +51,7 @@ function simulated(
 const realHosts = [1, 2, 2] as const;
 const realPolicies = ['bsp', 'bsp', 'essp'] as const;
 
-/** One host, and two with each policy. */
+/** Three real runs: one host, two hosts with bsp, and two hosts with essp. */
 function realRuns(extent: Extent, { name, job, steps }: Training, seed: number): readonly Run[] {
   return realHosts.map((hosts, i) => {
     const policy = realPolicies[i]!;
@@ -69,7 +69,7 @@ function realRuns(extent: Extent, { name, job, steps }: Training, seed: number):
 
 const realSeeds = ({ quick, seeds }: Extent) => seeds.slice(0, quick ? 1 : 3);
 
-/** Place of a training on the map, in ms, and its time with stale reads as a share of that of bsp. */
+/** A training's measured push time and latency in ms, and essp's training time relative to bsp. */
 function measuredOf(extent: Extent, results: Results, training: Training) {
   const runs = realSeeds(extent).map((seed) => {
     const [one, bsp, essp] = realRuns(extent, training, seed).map((run) => doneOf(results.of(run)));
@@ -88,7 +88,7 @@ function measuredOf(extent: Extent, results: Results, training: Training) {
 
 type Seen = { readonly price: Price; readonly shares: readonly number[]; readonly all: Spread };
 
-/** For each ratio: the time of stale reads to the neighbourhood as a share of that of bsp, by seed. */
+/** For each ratio and seed: essp's time to get near the optimum, relative to bsp. */
 function seenOf(extent: Extent, results: Results, training: Training, scene: Scene) {
   const { near } = optimumOf(extent, results, training);
   const timeOf = (row: SimulatedPolicy) => reachedAt(row, near, ({ seconds }) => seconds);
@@ -98,7 +98,7 @@ function seenOf(extent: Extent, results: Results, training: Training, scene: Sce
     );
     const shares = rows.map(([bsp, essp]) => {
       const time = timeOf(bsp!);
-      // If bsp itself does not come near the optimum with a seed, this seed says nothing for stale reads.
+      // If bsp itself never gets near the optimum, the seed must not count in favour of essp.
       return Number.isFinite(time) ? timeOf(essp!) / time : Infinity;
     });
     // Both policies have the same number of clocks in the whole training: only their pace differs.
@@ -115,7 +115,7 @@ function bandOf({ price: { ratio }, shares }: Seen): Band {
   return { ratio, text: text(middle), look: middle < 1 ? 2 : 1, strength: 0.06 + 0.5 * strength };
 }
 
-/** The pace at a ratio between two simulated ratios, by interpolation. */
+/** essp's total training time relative to bsp at any ratio, interpolated between the simulated ratios. */
 function paceAt(seen: readonly Seen[], ratio: number): number {
   const after = seen.findIndex(({ price }) => price.ratio >= ratio);
   if (after <= 0) return seen.at(after)!.all.middle;
@@ -128,7 +128,7 @@ const axis = () => logarithmic({ from: 0.01, to: 100 });
 
 type ByRatio = readonly { readonly ratio: number; readonly share: number }[];
 
-/** Greatest median over the trainings, by ratio. */
+/** For each ratio, the worst training's median over the seeds. */
 const worstOf = (all: readonly (readonly Seen[])[]): ByRatio =>
   all[0]!.map(({ price: { ratio } }, i) => {
     return { ratio, share: Math.max(...all.map((seen) => spreadOf(seen[i]!.shares).middle)) };

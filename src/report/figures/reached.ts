@@ -1,11 +1,11 @@
-// The place on an axis from which a training stays near the optimum.
+// Finds the time or clock from which a training stays near the optimum.
 import type { SimulatedPolicy } from '../../jobs/job.ts';
 
 type Moment = SimulatedPolicy['objectives'][number];
 
 /**
- * The place on the axis from which on the objective stays at `near` or below, by linear interpolation; infinite if it
- * ends above. The first time below would be chance, since steps are noisy until they get short.
+ * The x value at which the objective falls to `near` for the last time, by linear interpolation; Infinity if it ends
+ * above `near`. The first crossing would be unreliable, since the objective is noisy while steps are large.
  */
 export function reachedAt(
   { objectives }: SimulatedPolicy,

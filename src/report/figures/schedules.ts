@@ -1,5 +1,5 @@
-// Updates to a fixed gap for different schedules, and the effect of the filter for correlated variables (Lee et al.
-// 2014, Bradley et al. 2011): lasso predicts the year of a speech from its words.
+// How many updates each schedule needs to reach a fixed duality gap, and the effect of the filter for correlated
+// variables (Lee et al. 2014, Bradley et al. 2011). The task: lasso predicts the year of a speech from its words.
 import { lineChart } from '../chart/lines.ts';
 import { linear, logarithmic } from '../../base/chart/scale.ts';
 import { seedsText, words, type Drawn, type Extent, type Figure } from '../figure.ts';
@@ -14,11 +14,11 @@ const schedules = [
 type Schedule = (typeof schedules)[number]['name'];
 const unfiltered = { name: 'dynamic, without the filter', look: 4 } as const;
 
-/** Gap at which runs end, as a share of the objective without a model. */
+/** Duality gap at which runs end, as a share of the objective at zero weights. */
 const toleranceOf = ({ quick }: Extent) => (quick ? 0.03 : 0.01);
 /** Number of simultaneous updates that diverges without the filter. */
 const crowd = 128;
-/** Least number of updates of other schedules, as a multiple of those of a dynamic one. */
+/** The claim holds if the other schedules need at least this many times the updates of the dynamic one. */
 const timesLeast = 2;
 
 function lassoRun(extent: Extent, seed: number, own: readonly string[], label: string): Run {
@@ -39,7 +39,7 @@ function lassoRun(extent: Extent, seed: number, own: readonly string[], label: s
 const scheduled = (extent: Extent, seed: number, schedule: Schedule) =>
   lassoRun(extent, seed, ['--schedule', schedule], `${schedule} schedule`);
 
-/** The run alone on the machine, to measure its time; a quick report only counts updates. */
+/** The same run, timed with nothing else running; a quick report only counts updates. */
 const timedOf = (extent: Extent, seed: number, schedule: Schedule): Run => ({
   ...scheduled(extent, seed, schedule),
   timed: 'alone',
@@ -101,7 +101,7 @@ function crowdOf(extent: Extent, results: Results, how: keyof typeof crowds) {
 
 type Crowd = ReturnType<typeof crowdOf>;
 
-/** Courses by schedule, and the updates and seconds of the others as multiples of those of a dynamic one. */
+/** Each schedule's curves, and the other schedules' updates and time relative to the dynamic one. */
 function compare(extent: Extent, results: Results) {
   const series = schedules.map(({ name, look }) => {
     const runs = seedsOf(extent, name).map((seed): Course => {
@@ -124,7 +124,7 @@ function compare(extent: Extent, results: Results) {
   return { series, fixed: times(1), random: times(2), slower };
 }
 
-/** Compares the ways to keep many simultaneous updates from diverging, in numbers. */
+/** The caption text that compares the ways to keep many simultaneous updates from diverging. */
 function crowdText({ safe, bold, damped }: Readonly<Record<'safe' | 'bold' | 'damped', Crowd>>) {
   const updatesOf = ({ courses }: Crowd) => spreadOf(courses.map(last)).middle;
   const worst = `, to ${powerText(bold.worst / 100)} times the first objective`;

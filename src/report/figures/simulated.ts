@@ -39,7 +39,7 @@ export function simulation(extent: Extent, scene: Scene, seed: number): Run {
   };
 }
 
-/** Runs of all seeds; the first one has stalls. */
+/** The simulations for all scenes and seeds, starting with the scene with stalls. */
 export const simulations = (extent: Extent): readonly Run[] =>
   [...scenes].reverse().flatMap((scene) => {
     return extent.seeds.map((seed) => simulation(extent, scene, seed));

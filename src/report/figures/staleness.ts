@@ -50,7 +50,7 @@ function draw(extent: Extent, results: Results): Drawn {
         seeds,
         bound: { after: bound, name: 's' },
       }),
-      // Numbers of reads, of which the bars are shares.
+      // The exported data has the counts of reads; the bars show shares.
       data: seen[i]!.flatMap(({ name: series, rows }) =>
         rows.flatMap(({ stalenessHistogram }, at) =>
           stalenessHistogram.map((y, x) => ({ chart, series, seed: seeds[at]!, x, y })),

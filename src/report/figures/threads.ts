@@ -1,12 +1,12 @@
-// Speed-up by all cores of this machine, compared with that of programs that only compute, or only read memory: two
-// threads of one processor share more than a core.
+// Speed-up of training on all cores of this machine. The baselines are probes that only compute or only read memory,
+// because threads share hardware and cannot reach a linear speed-up.
 import { barChart } from '../chart/bars.ts';
 import { seedsText, words, type Datum, type Drawn, type Extent, type Figure } from '../figure.ts';
 import { doneOf, type Results, type Run } from '../run.ts';
 import type { Rates } from '../../profile/limits.ts';
 import { spreadOf, spreadText } from '../spread.ts';
 
-/** Jobs of a second or more, since threads take a tenth of one to start. */
+/** Each job runs for a second or more, since threads take 0.1 s to start. */
 const jobsOf = ({ quick, data }: Extent) =>
   [
     ['lda', data('sotu.tsv.gz'), ...words('--topics 100 --passes 60')],
@@ -21,7 +21,7 @@ const ceilings = [
   { name: 'memory', rate: 'randomLoads' },
 ] as const satisfies readonly { name: string; rate: keyof Rates }[];
 
-/** Least speed-up, as a share of that of pure computation. */
+/** Speed-up that training must reach, relative to the speed-up of the compute probe. */
 const least = 0.75;
 
 const roundsOf = ({ quick }: Extent) => (quick ? [1] : [1, 2, 3, 4]);

@@ -14,7 +14,7 @@ const cuts = [
 type Cut = (typeof cuts)[number];
 
 const interval = 2;
-/** Largest difference between likelihoods, as a share, and largest Δ. */
+/** Limit for the claim, both on the relative difference between likelihoods and on the drift Δ. */
 const most = 0.01;
 
 const passesOf = ({ quick }: Extent) => (quick ? 12 : 40);
@@ -34,7 +34,7 @@ function runOf(extent: Extent, { parts, name }: Cut, seed: number): Run {
   };
 }
 
-/** A number that a run has reported, by pass. */
+/** The curve of a reported metric over the passes. */
 const courseOf = (results: Results, run: Run, name: 'logLikelihood' | 'drift') =>
   progressOf(results.of(run)).flatMap(({ pass: x = 0, [name]: y }): Point[] =>
     y === undefined ? [] : [{ x, y }],
@@ -51,14 +51,14 @@ function draw(extent: Extent, results: Results): Drawn {
     });
   const [models, drifts] = [seriesOf('logLikelihood'), seriesOf('drift')];
   const ends = models.map(({ runs }) => spreadOf(runs.map(({ points }) => points.at(-1)!.y)));
-  // One part alone sees no error.
+  // Skip the run with one part: it has no drift.
   const late = drifts
     .slice(1)
     .flatMap(({ runs }) => runs.flatMap(({ points }) => points.slice(-5).map(({ y }) => y)));
   const apart = Math.max(...ends.map((end) => Math.abs(end.middle / ends[0]!.middle - 1)));
   const [one, many] = [ends[0], ends.at(-1)];
   const text = (value: number) => value.toFixed(2).replace('-', '−');
-  // Likelihoods rise steeply at first: from the beginning on, all curves would look the same.
+  // Scale the y axis without the first fifth of the passes: its steep rise would make all curves look the same.
   const likelihoods = models
     .flatMap(({ runs }) => runs.flatMap(({ points }) => points))
     .filter(({ x }) => x >= passes / 5)

@@ -14,7 +14,7 @@ export type Training = {
   readonly cost: number;
 };
 
-/** Convex objectives end with a certificate. */
+/** For convex objectives, a tight duality gap certifies the optimum. */
 const certified = words('--tolerance 1e-7');
 
 export const income: Training = {
@@ -38,7 +38,7 @@ const digits: Training = {
   toOptimum: certified,
   cost: 0.7,
 };
-/** Factors have no local optima: the vectors with the largest singular values are the best. */
+/** Not convex, but without local optima: the optimum is given by the top singular vectors. */
 const factors: Training = {
   name: 'matrix factorization, digits',
   job: ({ data, program }) => [

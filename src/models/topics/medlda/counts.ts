@@ -33,7 +33,7 @@ export function countHere(ctx: MedldaContext): number {
   return all;
 }
 
-/** Cuts the words into blocks, by the counts of all hosts. */
+/** Splits the vocabulary into blocks, using the word counts summed over all hosts. */
 export function cutWords(ctx: Scheduler): void {
   const { kernels, partitions: grid } = ctx;
   const { words } = corpusOf(ctx.data);
@@ -51,8 +51,8 @@ export function cutWords(ctx: Scheduler): void {
 }
 
 /**
- * Writes the tokens by document, from the place of each host's first token on. Tokens have no topics yet, and the
- * weights of the classes are 0, or those of the model in a warm start.
+ * Writes this host's tokens in document order, starting at token index `places[host]`. Tokens have no topics yet.
+ * Class weights start at 0, or at the trained model's weights in a warm start.
  */
 export function placeHere(
   ctx: MedldaContext,
@@ -89,7 +89,7 @@ export function placeHere(
   ctx.share('tokenStarts', here.first * 4, (here.last + 1 - here.first) * 4);
 }
 
-/** Writes the counts for saving. */
+/** Converts the dense count tables to the sparse form that is saved. */
 export function exportCounts(ctx: Scheduler): void {
   const { kernels, options } = ctx;
   const { documents, words } = corpusOf(ctx.data);

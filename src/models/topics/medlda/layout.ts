@@ -3,8 +3,8 @@
 //
 //   tokens      document 0  │ block 0 │ block 1 │ … │  document 1  │ block 0 │ …
 //
-//   so the tokens of a document in a block of the words are a run, and what the classes say of the
-//   document is computed once for all of them. Tables are dense, K topics padded to 8 a row:
+//   so a document's tokens in one word block are contiguous, and the document's class scores are
+//   computed once for all of them. Tables are dense; a row has K topics, padded to a multiple of 8:
 //
 //   buffer `documentRows`  D rows of i32, n_dk        `tokenStarts`  D + 1, where tokens begin
 //   buffer `wordRows`      V rows of i32, n_kw        `wordTokens`   V + 1, running sums of N_w
@@ -12,8 +12,8 @@
 //   buffer `totals`        n_k, as of the end of the last stratum; `copies`: G of them, one a part
 //   buffer `eta`           T rows of f32, the classes' weights     `lambda`  D × T f32
 //
-// On several hosts, each has the documents of its workers' parts, at the same places as on one host, and the rows
-// of a block of words while one of its parts samples them.
+// With several hosts, each host holds the documents of its workers' parts, at the same offsets as a single host would.
+// It holds the rows of a word block while one of its parts samples that block.
 //
 // assembly/medlda/plan.ts draws the plan through which kernels find these arrays.
 import { createPrng } from '../../../base/prng.ts';
@@ -38,34 +38,34 @@ export type MedldaOptions = {
   readonly passes: number;
   /** Number of passes at the end whose weights and word counts are averaged. */
   readonly samples: number;
-  /** Place of the sets of labels (assembly/medlda/plan.ts); 0: each document has a single label. */
+  /** Address of the label sets (assembly/medlda/plan.ts), or 0 if each document has a single label. */
   readonly sets: number;
-  /** Taken from a trained model: word counts for the first topics of tokens, and the classes' weights, T × K f32. */
+  /** Warm start: a trained model's word counts, which set the initial topics, and its class weights, T × K f32. */
   readonly from?: FirstTopics & { readonly weights: number };
 };
 
-/** f64 results that outlive the run, at the places where saved states have them. `summed`: number of averaged passes. */
+/** Indices of the f64 results that outlive the run; saved states rely on them. `summed`: number of averaged passes. */
 export const result = { objective: 0, drift: 2, summed: 3 } as const;
 const resultsBytes = 32;
 
-/** f64 sums over a part (lda/layout.ts): hinge loss, documents with a class, and correct ones. */
+/** Indices of a part's f64 sums (lda/layout.ts): hinge loss, labelled documents, correctly classified documents. */
 export const sum = { hinge: 0, known: 1, right: 2 } as const;
 
 export type MedldaState = {
-  /** Place of this worker's counts of words. */
+  /** Address of this worker's word counts. */
   readonly counts: number;
   /** The kernels' plan, in this thread's scratch. */
   readonly plan: number;
-  /** State of the random numbers, a u64. */
+  /** Address of the random generator's state, a u64. */
   readonly random: number;
-  /** Place of a K × K system of f64 with its right-hand side, followed by work memory of its kernels. */
+  /** Address of a K × K system of f64 and its right-hand side. `work`, the kernels' work memory, follows it. */
   readonly system: number;
   readonly work: number;
 };
 export type MedldaContext = PushContext<MedldaOptions, MedldaState>;
 export type Buffers = Pick<Context<MedldaOptions>, 'arena' | 'buffer'>;
 
-/** Bytes of a row of the tables. */
+/** Bytes per table row. */
 export const rowBytesOf = ({ topics }: MedldaOptions): number => align(topics, 8) * 4;
 
 export function resultsOf({ arena, buffer }: Buffers): Float64Array {
@@ -80,7 +80,7 @@ export function tokenStart({ arena, buffer }: Buffers, document: number): number
 /** Bytes of a K × K system of f64, followed by its right-hand side. */
 export const systemBytes = ({ topics }: MedldaOptions): number => topics * (topics + 1) * 8;
 
-/** Number of classes whose systems a host sums at a time, if several hosts take turns. */
+/** With several hosts: the number of classes whose K × K systems a host accumulates in one step. */
 export const lanesOf = ({ hosts }: Pick<Setup<unknown>, 'hosts'>, classes: number): number =>
   Math.min(classes, Math.max(...hosts.map(({ first, last }) => last - first)));
 
@@ -88,10 +88,10 @@ export const lanesOf = ({ hosts }: Pick<Setup<unknown>, 'hosts'>, classes: numbe
 const systemLines = (setup: Pick<Setup<unknown>, 'hosts'>, classes: number): number =>
   setup.hosts.length === 1 ? 0 : setup.hosts.length * lanesOf(setup, classes);
 
-/** Bytes of the number of tokens of each word. */
+/** Size in bytes of the per-word token counts. */
 export const countBytes = ({ data }: Pick<Setup<unknown>, 'data'>) => corpusOf(data).words * 4;
 
-/** Bytes of the buffers by their names. */
+/** Size in bytes of each buffer, by name. */
 function sizesOf(setup: Setup<MedldaOptions>) {
   const { partitions: grid, options } = setup;
   const { words, tokens, documents, classes } = corpusOf(setup.data);
@@ -209,10 +209,10 @@ export const openState = (
   ctx: Context<MedldaOptions> & Pick<MedldaContext, 'worker'>,
 ): MedldaState => ({ ...openPlan(ctx), counts: openCounts(ctx, countBytes(ctx)) });
 
-/** Place of n_k in a plan, as an index of i32. */
+/** The i32 index in a plan that holds the address of n_k. */
 export const planTotals = 8;
 
-/** Topics × classes × tokens of one kernel call, approximately: a few milliseconds. */
+/** Approximate work per kernel call, in topics × classes × tokens. It takes a few milliseconds. */
 const callCells = 1 << 24;
 
 /** Splits documents [first, last) into kernel calls of a few milliseconds. */
@@ -225,7 +225,7 @@ export function* callsOf(ctx: MedldaContext, { first, last }: Range): Generator<
   }
 }
 
-/** Stream of random numbers for one piece of a round, different from all other streams. */
+/** A separate random stream for each round and each part or class (`piece`). */
 export function streamOf(
   { seed, partitions, data }: Pick<MedldaContext, 'seed' | 'partitions' | 'data'>,
   round: number,

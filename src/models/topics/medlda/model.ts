@@ -7,7 +7,7 @@
 //
 //   objective   `formula` below, for the saved counts and weights
 //   trained     φ, θ as in lda; η, the mean over the last passes of E[η | z, λ]
-//   warm start  the first topics of tokens are drawn by the model's counts of words; η begins with the model's weights
+//   warm start  initial topics are drawn from the trained model's word counts; η starts at its weights
 //   predicted   argmax_t η_t·z̄. For an unseen document, z̄ is the mean over sweeps of several
 //               Gibbs chains, with φ from the summed counts of the last passes
 //
@@ -74,7 +74,7 @@ function check({ data }: MedldaRequest): void {
   refuse(`needs documents of at least two classes; ${found}: lda needs none`);
 }
 
-/** The request for documents with several labels: labels become the classes, and their sets are placed for kernels. */
+/** Adapts a request to multi-label documents: each label becomes a class, and the label sets go into the arena. */
 function labelledRequest({ host }: Session, request: MedldaRequest) {
   const { data } = request;
   if (data.sets === undefined) return { request, sets: 0 };
@@ -145,7 +145,7 @@ async function train(session: Session, given: MedldaRequest): Promise<Learnt> {
   };
 }
 
-/** The counts of a run, on all hosts. Unseen documents are read by the sums of word counts over the last passes. */
+/** A run's counts as tensors, on every host. Inference uses `mean_*`, the word counts summed over the last passes. */
 function countTensors({ plan }: RunResult, { arena }: Session['host'], data: Corpus): Tensor[] {
   const { topics } = plan.options as { readonly topics: number };
   const tensor = (name: string, count: number, buffer: string): Tensor => {
@@ -168,7 +168,7 @@ function countTensors({ plan }: RunResult, { arena }: Session['host'], data: Cor
   ];
 }
 
-/** The model with φ averaged over the last S passes: it has the sums of their counts, so β is multiplied by S. */
+/** The model with φ averaged over the last S passes. Its counts are sums over S passes, so β is multiplied by S. */
 function meanOf({ model, facts: own, tensors }: TrainedModel): TrainedModel {
   const { samples, ...facts } = own as MedldaFacts;
   const means: Readonly<Record<string, string>> = {
@@ -185,8 +185,8 @@ function meanOf({ model, facts: own, tensors }: TrainedModel): TrainedModel {
 }
 
 /**
- * Predicted classes of this host's documents, by number, and the accuracy over all hosts. Documents whose class the
- * model does not have count as wrong.
+ * Returns the predicted class index of each document on this host, and the accuracy over all hosts. A document counts
+ * as wrong if the model does not know its class.
  */
 async function classify(session: Session, trained: TrainedModel, data: Corpus) {
   const { arena } = session.host;
@@ -236,13 +236,13 @@ async function classify(session: Session, trained: TrainedModel, data: Corpus) {
   return { best, scoresOf, accuracy, accuracyOfLabelled: total('right') / total('labelled') };
 }
 
-/** Most training documents for `trainAccuracy`: reading them takes as long as several passes. */
+/** Maximum sample size for `trainAccuracy`, in documents: inference on them takes as long as several passes. */
 const judgedMax = 1000;
 
 /**
- * Accuracy on labelled training documents that are read like new ones. The topics from the training itself would
- * reveal the labels, as they were drawn with them. The sample depends only on the documents' numbers in the corpus,
- * not on the hosts.
+ * Accuracy on a sample of labelled training documents, with their topics inferred as for unseen documents. The topics
+ * from training were drawn given the labels, and would leak them. The sample depends only on the documents' indices
+ * in the corpus, not on the hosts.
  */
 async function trainAccuracyOf(session: Session, trained: TrainedModel, data: Corpus) {
   const step = Math.ceil(data.documents / judgedMax);

@@ -7,9 +7,9 @@ import { pageOptions } from '../shared/report/report.ts';
 import type { MedldaOptions } from './layout.ts';
 
 export const defaultPasses = 40;
-/** Σ α without --alpha. */
+/** Σ α if --alpha is not given. */
 const defaultAlphaSum = 6.4;
-/** Most topics: the time of a token grows with their number. */
+/** Limited because the time per token grows with the number of topics. */
 const topicsMax = 512;
 
 export const options = {

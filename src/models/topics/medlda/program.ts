@@ -1,12 +1,12 @@
-// medlda by rotation, in rounds: topics, augmenting variables, weights. Objective and output are in model.ts.
+// Trains medlda by rotation. Each pass draws topics, augmenting variables and weights. Objective and output: model.ts.
 //
 //   sample    stratum t of a pass: part a of the documents draws the topics of its tokens in word block
 //             (a + t) mod G; exact except for n_k, of which each part has a copy (as in lda)
-//   lambda    draws λ of the documents, and checks that no count was lost; by parts
-//   weights   η_t of the classes: K × K systems over all documents
+//   lambda    each part draws λ for its documents, and checks that no count was lost
+//   weights   draws η_t for each class, from a K × K system summed over all documents
 //
-// The first pass assigns topics at random, or in a warm start by the counts of its model. On several hosts documents
-// stay where they are, and blocks of words rotate.
+// The first pass assigns topics at random, or from the trained model's counts in a warm start. With several hosts,
+// documents stay where they are and word blocks rotate.
 //
 // Random numbers depend on (seed, round, part or class), copies are added in the order of parts, and systems are
 // summed in the order of documents: the result does not depend on threads or hosts.
@@ -55,8 +55,8 @@ type Scheduler = Scheduling<MedldaOptions, Found>;
 type Walk<T> = Walking<T, Found>;
 
 /**
- * Draws the weights of all classes: for each a K × K system, summed over all documents in their order, and a draw. With
- * several hosts, a system is sent from host to host; each adds its documents, and the last one draws. A host has L
+ * Draws the weights of all classes. Each class needs a K × K system, summed over all documents in order. With several
+ * hosts, the system is passed from host to host: each adds its documents, and the last one draws. A host works on L
  * classes at a time:
  *
  *   step 0     step 1     step 2     step 3
@@ -105,7 +105,7 @@ function* rotate(ctx: Scheduler, t: number, pass: number): Walk<number> {
   return total(yield* inFlight(ctx, blocks, run('sample', blocks, given)));
 }
 
-/** The first round of a pass: G strata, then λ and η. */
+/** Number of a pass's first round. A pass has G + 2 rounds: G strata, then λ and η. */
 const roundOf = ({ partitions: grid }: Scheduler, pass: number): number => (pass - 1) * (grid + 2);
 
 /** Samples all tokens once; returns the greatest Δ_t of the strata. */
@@ -136,7 +136,7 @@ function* augment(ctx: Scheduler, round: number, summed: boolean): Walk<void> {
   }
 }
 
-/** Adds up a cell of all parts. */
+/** Adds up one entry of `sums` over all parts. */
 const sumOf = (ctx: Scheduler, cell: number) => sumBefore(ctx, ctx.partitions, cell);
 
 /** Number of the next pass. Buffers hold the rest of the state. */
@@ -164,7 +164,7 @@ function* trainOnce(ctx: Scheduler, state: State): Walk<boolean> {
   return isLast;
 }
 
-/** Writes the result: rank 0 writes all counts for saving, and every host gets the counts for reading documents. */
+/** Writes the result. Rank 0 exports all counts for saving; every host gets the word counts that inference needs. */
 function* finish(ctx: Scheduler): Walk<void> {
   const { options, kernels } = ctx;
   const { passes, cost, topics } = options;

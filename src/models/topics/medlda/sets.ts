@@ -15,7 +15,7 @@ export function labelsIn({ classes }: Pick<Corpus, 'classes'>): readonly string[
   return labels.sort((a, b) => (areNumbers ? Number(a) - Number(b) : a < b ? -1 : 1));
 }
 
-/** Writes the sets of labels for kernels. */
+/** Writes the label sets into the arena as a sets × labels matrix of 0/1 bytes; returns its address. */
 export function placeSets(
   { u8, allocate }: Arena,
   { classes }: Pick<Corpus, 'classes'>,
@@ -39,9 +39,9 @@ const f1Of = (right: number, said: number, real: number) =>
   said + real === 0 ? 0 : (2 * right) / (said + real);
 
 /**
- * Accuracy: the share of documents with exactly the right labels; F1 over all labels (micro), and its mean over the
- * labels that are true or predicted somewhere (macro). For comparison also the micro F1 of always predicting the most
- * frequent label.
+ * Multi-label metrics. Accuracy is the share of documents with exactly the right labels. Micro F1 pools all labels.
+ * Macro F1 averages over the labels that are true or predicted at least once. The baseline, `guessMicroF1`, always
+ * predicts the most frequent label.
  */
 export async function scoreSets(
   { world }: Pick<Session, 'world'>,
@@ -50,8 +50,8 @@ export async function scoreSets(
 ): Promise<Metrics> {
   const T = labels.length;
   const places = new Map(labels.map((label, t) => [label, t]));
-  // For each label, how often it is predicted correctly, predicted at all, and true; then the numbers of documents, of
-  // documents with exactly the right labels, and of true labels that the model does not know.
+  // Layout: three arrays of T counts (label predicted correctly, predicted, true), then three totals (documents,
+  // documents with exactly the right labels, true labels that the model does not know).
   const own = new Array<number>(3 * T + 3).fill(0);
   const add = (cell: number) => (own[cell]! += 1);
   for (const { said, truth } of judged) {

@@ -20,7 +20,7 @@ import {
   type MedldaContext,
 } from './layout.ts';
 
-/** Count of a phase: all tokens (count), tokens with a new topic (sample), lost counts (lambda). */
+/** A phase's result. `count` returns the number of tokens, `sample` the changed tokens, `lambda` the lost counts. */
 export type Found = number | void;
 
 export type Draw = {
@@ -30,7 +30,7 @@ export type Draw = {
   readonly round: number;
 };
 
-/** Place of the system of class t. `skip`: with several hosts, its byte offset in the buffer that hosts exchange. */
+/** Address of class t's K × K system. With several hosts, `skip` is its byte offset in the buffer they exchange. */
 function systemOf(ctx: MedldaContext, t: number) {
   const { hosts, options, state } = ctx;
   if (hosts.length === 1) return { system: state.system, skip: 0 };
@@ -40,7 +40,7 @@ function systemOf(ctx: MedldaContext, t: number) {
   return { system: ctx.buffer('systems') + skip, skip };
 }
 
-/** Adds this host's documents to class t; the last host draws η. */
+/** Adds this host's documents to the system of class t; the last host draws η. */
 function drawWeights(ctx: MedldaContext, t: number, { round, summed }: Draw): void {
   const { kernels, arena, state, options, hosts } = ctx;
   const { plan, work, random } = state;
@@ -128,8 +128,8 @@ function lostRows(ctx: MedldaContext, rows: Range & { of: 'document' | 'word'; p
 type Lambda = { readonly round: number; readonly summed: boolean };
 
 /**
- * Draws λ of a part's documents. Returns how many documents, and how many words of the block, have lost a count: it
- * is 0 unless the program is wrong.
+ * Draws λ for a part's documents. Returns the number of document rows and word rows whose counts do not add up,
+ * which is 0 unless there is a bug.
  */
 function drawLambda(ctx: MedldaContext, part: number, { round, summed }: Lambda): Found {
   const { kernels, arena, state } = ctx;
@@ -149,7 +149,7 @@ function drawLambda(ctx: MedldaContext, part: number, { round, summed }: Lambda)
   return documents + lostRows(ctx, { ...words, of: 'word', part });
 }
 
-/** Adds the rows of a block of words to the mean; after each pass they are on this host. */
+/** Adds a word block's rows to `meanRows`. After a full pass, the rotation has brought the block back to this host. */
 function addWords(ctx: MedldaContext, block: number): void {
   const row = rowBytesOf(ctx.options);
   const [first, last] = [blockStart(ctx, block), blockStart(ctx, block + 1)];
@@ -157,7 +157,7 @@ function addWords(ctx: MedldaContext, block: number): void {
   ctx.kernels.i32_add(((last - first) * row) / 4, rows + first * row, means + first * row);
 }
 
-/** Writes a part's documents, and the block of words of the same number, for saving. */
+/** Sends the rows of a part's documents, and of the word block with the same index, to rank 0 for saving. */
 function collect(ctx: MedldaContext, part: number): void {
   const row = rowBytesOf(ctx.options);
   const { first, last } = documentsOf(ctx, part);

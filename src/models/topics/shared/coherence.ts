@@ -3,19 +3,19 @@
 //
 //   mean over pairs i < j of the top words by weight   ln (p_ij / (p_i p_j)) / −ln p_ij    in [−1, 1], 0: independent
 //
-// It is −1 if the words never meet, and 1 if both are everywhere. Pairs with a word that no document has are left out. A
-// topic without pairs has NaN, and is left out of the mean over topics.
+// A pair scores −1 if its words never co-occur, and 1 if both are in every document. Pairs with a word that occurs in
+// no document are skipped. A topic without pairs scores NaN, and is left out of the mean over topics.
 import { together } from '../../../base/together.ts';
 import { zeros, type Memory } from './placed.ts';
 import { readHere, type Reading } from './run.ts';
 import { topWords } from './words.ts';
 
-/** Number of top words by which a topic is measured. */
+/** Number of top words per topic that coherence is computed on. */
 const coherenceWords = 10;
 
 type Coherence = { readonly npmi: Float64Array; readonly meanNpmi: number };
 
-/** Number of documents with both words of a pair (i ≤ j) of a topic's list; with one word if i = j. */
+/** Number of documents that contain both top words i and j of a topic (i ≤ j). For i = j, that contain word i. */
 type PairCounts = (topic: number, i: number, j: number) => number;
 
 export function npmiOf(both: number, one: number, other: number, documents: number): number {
@@ -42,7 +42,7 @@ export function coherenceOf(found: Int32Array, documents: number, counts: PairCo
   return { npmi, meanNpmi: meanOf([...npmi].filter((value) => !isNaN(value))) };
 }
 
-/** Writes the pairs by word, as topics_cooccur reads them; returns byte offsets. */
+/** Writes an index from each word to its (topic, rank) pairs, as topics_cooccur reads it; returns byte offsets. */
 function placePairs(
   memory: Memory,
   words: number,

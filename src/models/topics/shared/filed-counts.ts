@@ -1,5 +1,5 @@
-// Topic counts that stay in the files of a saved model, because counts can be larger than the memory. Counts are read
-// for some words or documents, or for all, a part at a time.
+// Reads topic counts from a saved model's files on demand, because they may not fit into memory. Callers read a range
+// of words or documents, or iterate over all of them in parts.
 import { limits } from '../../../base/limits.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { openRows, type FiledTensor } from '../../contract/filed-rows.ts';
@@ -10,13 +10,13 @@ import type { TopicCounts } from './trained-topics.ts';
 export const countNames = (...names: readonly string[]): readonly string[] =>
   names.flatMap((name) => [`${name}_starts`, `${name}_topics`, `${name}_counts`]);
 
-/** Most entries of a part, and most words or documents. */
+/** Maximum size of a part, both in entries and in words or documents. */
 const partMost = () => limits.savedBytes / 4;
 
 export type FiledCounts = {
   /** Number of words or documents. */
   readonly lists: number;
-  /** Offsets of some words' entries, and the end of the last word's entries. */
+  /** Offset of the first entry of each word or document in the range, followed by the end offset. */
   starts(lists: Range): Int32Array;
   entries(entries: Range): Pick<TopicCounts, 'topic' | 'count'>;
   read(lists: Range): TopicCounts;
@@ -44,7 +44,7 @@ export function openCounts(
   const lists = own[0]!.shape[0]! - 1;
   const startsOf = ({ first, last }: Range) => starts({ first, last: last + 1 });
   const entries = (rows: Range) => ({ topic: topics(rows), count: counts(rows) });
-  /** The counts of some words, from `first` on, by the places of their entries. */
+  /** Reads the counts of consecutive words or documents, starting at `first`. `places` are their entry offsets. */
   const countsAt = (first: number, places: Int32Array): TopicCounts => {
     const before = places[0]!;
     const rows = { first: before, last: places.at(-1) };

@@ -1,11 +1,11 @@
-// The topics of a warm start: the word counts of a trained model, for the words of the data. By these counts the
-// first pass assigns topics to tokens (assembly/lda/begin.ts); words that the model does not have get their topics
-// from the rest of the document.
+// Warm start: maps a trained model's word counts to the vocabulary of the new data. The first pass draws the tokens'
+// initial topics from these counts (assembly/lda/begin.ts). Words that the model does not know get their topics from
+// the rest of the document.
 import type { Corpus } from '../../../data/dataset.ts';
 import { checkShape, knownWords, tensorAt } from '../../contract/begin.ts';
 import type { Session, TrainedModel } from '../../contract/model.ts';
 
-/** Places of i32 arrays. The entries of word w are starts[w] … starts[w + 1] − 1. */
+/** Addresses of i32 arrays. The entries of word w are starts[w] … starts[w + 1] − 1. */
 export type FirstTopics = {
   readonly starts: number;
   readonly topics: number;
@@ -16,7 +16,7 @@ export type FirstTopics = {
   readonly entries: number;
 };
 
-/** @throws ERR_CONFIG if the model has another number of topics */
+/** @throws ERR_CONFIG if the model has a different number of topics */
 export function firstTopicsOf(
   { host }: Session,
   from: TrainedModel,

@@ -1,5 +1,5 @@
-// Programs that read a corpus with trained topics: they compute held-out scores, mixtures of documents, and numbers
-// of documents in which words occur together. One clock, data-parallel over the corpus' blocks, no tables. Draws
+// Inference on a corpus with trained topics: held-out scores, the documents' topic mixtures, and word co-occurrence
+// counts. The program runs for one clock, data-parallel over the corpus' blocks, and has no tables. Random draws
 // depend only on the seed and the document's number, and sums are taken document by document and partition by
 // partition, so results do not depend on the number of threads.
 import { assert } from '../../../base/assert.ts';
@@ -16,7 +16,7 @@ type Documents = {
   readonly plan: number;
   readonly topics: number;
   readonly words: number;
-  /** Tokens of the longest document of this host. */
+  /** Length of this host's longest document, in tokens. */
   readonly longest: number;
   readonly sweeps: Sweeps;
 };
@@ -35,7 +35,7 @@ export type TopicsWork =
   /** Writes the sums {Σ ln p, tokens} of each partition to `sums`. */
   | ({ readonly kind: 'completion' } & Documents)
   | ({ readonly kind: 'left-to-right'; readonly particles: number } & Documents)
-  /** Writes `room` pairs for each document to `mixtures`, of which `found` are valid. */
+  /** Writes up to `room` (topic, share) pairs per document to `mixtures`, and their number to `found`. */
   | ({ readonly kind: 'mixtures'; readonly threshold: number; readonly room: number } & Documents)
   | ({ readonly kind: 'cooccurrence' } & Pairs);
 
@@ -81,7 +81,7 @@ function pairs(ctx: Push, block: CorpusBlock, work: TopicsWork & { kind: 'cooccu
   );
 }
 
-/** Scores the documents of a block, or computes their mixtures. `before`: number of this host's documents before it. */
+/** Scores the documents of a block, or computes their mixtures. `before`: host-local index of its first document. */
 function read(ctx: Push, block: CorpusBlock, at: { before: number; partition: number }): void {
   const { arena, options: work, state } = ctx;
   const { sampler } = state;

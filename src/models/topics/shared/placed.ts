@@ -9,7 +9,7 @@ export type Memory = Pick<Context<unknown>, 'arena' | 'kernels'>;
 
 export type PlacedTopics = {
   readonly model: WordTopics;
-  /** Byte offsets of the plan, and of an f64 for each word here, Σ_k n_kw. */
+  /** Byte offsets of the plan, and of the word totals Σ_k n_kw: one f64 per word on this host. */
   readonly plan: number;
   readonly totals: number;
   /** Σ n_k, the number of tokens. */
@@ -21,7 +21,7 @@ export type PlacedTopics = {
 const planBytes = 64;
 const factBytes = 24;
 
-/** Place of the values in the arena; copies them there if needed. */
+/** Address of the values in the arena; copies them there if needed. */
 export function placeOf({ arena }: Memory, values: Int32Array | Float64Array): number {
   if (values.buffer === arena.memory.buffer) return values.byteOffset;
   const at = arena.allocate(values.byteLength + 16);
@@ -64,7 +64,7 @@ export function placeTopics(memory: Memory, model: WordTopics): PlacedTopics {
   };
 }
 
-/** Writes the index of each chosen topic, as K × i32, with −1 for the other topics; returns the place. */
+/** Writes K × i32: each topic's index in `chosen`, or −1 if it is not chosen. Returns the address. */
 export function placeNumbers({ arena }: Memory, topics: number, chosen: readonly number[]): number {
   const at = arena.allocate(topics * 4 + 16);
   arena.i32.fill(-1, at / 4, at / 4 + topics);
@@ -72,7 +72,7 @@ export function placeNumbers({ arena }: Memory, topics: number, chosen: readonly
   return at;
 }
 
-/** Hands all words to `each`. Words of a model in files come a part at a time. */
+/** Calls `each` with all word counts: once if they are in memory, part by part if they are in files. */
 export async function eachPart(
   memory: Memory,
   placed: PlacedTopics,
@@ -84,7 +84,7 @@ export async function eachPart(
   await unhurried(partSteps(memory, filed.parts(), place), undefined);
 }
 
-/** Hands the places of all documents' topic counts to `each`. Counts in files come a part at a time. */
+/** Calls `each` with the addresses of the documents' topic counts; part by part if the counts are in files. */
 export async function eachDocuments(
   memory: Memory,
   { filed, ...all }: DocTopics,
@@ -104,7 +104,7 @@ export async function eachDocuments(
   await unhurried(partSteps(memory, filed?.parts() ?? [all], place), undefined);
 }
 
-/** The entries of a word: topics, and n_kw. */
+/** A word's topics, each with its count n_kw. */
 export function entriesOf({ model }: PlacedTopics, word: number) {
   const {
     first = 0,
@@ -129,7 +129,7 @@ export async function borrowed<T>({ arena }: Memory, body: () => T | Promise<T>)
   }
 }
 
-/** Hands counts to `each`, part by part, and frees the memory that `each` has allocated for a part. */
+/** Calls `each` on every part, and frees what it has allocated after each call. */
 function* partSteps<Part>(
   { arena }: Memory,
   parts: Iterable<Part>,

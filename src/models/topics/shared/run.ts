@@ -1,5 +1,5 @@
-// Runs of topics-read for a model's evaluate and predict. Each host reads its own documents; scores and counts are
-// added up over the hosts in the order of their ranks.
+// Runs the program topics-read for a model's `evaluate` and `predict`. Each host processes its own documents; scores
+// and counts are added up over the hosts in rank order.
 import { together } from '../../../base/together.ts';
 import type { Corpus } from '../../../data/dataset.ts';
 import type { RunResult } from '../../../supervisor/host.ts';
@@ -10,7 +10,7 @@ import type { PlacedTopics } from './placed.ts';
 import { topicsRead, type TopicsWork } from './inference.ts';
 import { sweeps as defaultSweeps, type Sweeps } from './unseen.ts';
 
-/** Least share of a topic that a mixture lists. */
+/** A sparse mixture leaves out topics with a smaller share than this. */
 const mixtureThreshold = 0.01;
 
 export type Reading = {
@@ -26,7 +26,7 @@ export function readHere(
   { session, data, seed }: Reading,
   options: TopicsWork,
 ): Promise<RunResult> {
-  // 1000 ns for each token, whose topic is drawn many times.
+  // Estimated at 1000 ns per token, because each token's topic is drawn many times.
   return runHere(session, topicsRead, { data, options, seed, stepNs: 1000 * data.tokens });
 }
 
@@ -47,9 +47,9 @@ export type HeldOut = {
 };
 
 /**
- * Perplexity of documents that the model was not trained on. @param particles 0: document completion, which scores
- * half of the tokens, given the other half;
- *   else the number of particles for left-to-right scores of all tokens.
+ * Perplexity of held-out documents.
+ * @param particles number of particles for left-to-right scoring of all tokens. 0 selects document completion, which
+ *   scores half of the tokens given the other half.
  */
 export async function heldOut(
   reading: Reading,
@@ -68,8 +68,8 @@ export async function heldOut(
 }
 
 /**
- * Computes the topics of unseen documents, and returns places: `mixtures` has `room` pairs {i32 topic, f32 θ} for
- * each document, of which `found` (i32) are valid. With `dense`, all K topics.
+ * Infers the topics of unseen documents, and returns addresses. `mixtures` has `room` slots {i32 topic, f32 θ} per
+ * document; `found` has an i32 per document, the number of slots used. With `dense`, all K topics are written.
  */
 export async function placeMixtures(
   reading: Reading,
@@ -85,8 +85,8 @@ export async function placeMixtures(
 }
 
 /**
- * Topics of the unseen documents on this host: posterior mean of θ by Gibbs sampling. @param dense all topics, else
- * only shares from 1 % on.
+ * Topics of the unseen documents on this host: posterior mean of θ by Gibbs sampling.
+ * @param dense true for all topics, false for topics with a share of at least 1 %
  */
 export async function mixtures(
   reading: Reading,
@@ -105,7 +105,7 @@ export async function mixtures(
   };
 }
 
-/** Topics of every document on this host: shares of at least 1 %, or with `dense` all. */
+/** Topics of every document on this host: topics with a share of at least 1 %, or all topics with `dense`. */
 export async function predictTopics(reading: Reading, dense: boolean): Promise<TopicPredictions> {
   const of = await mixtures(reading, { dense });
   const documents = reading.data.blocks.reduce((sum, block) => sum + block.documents, 0);

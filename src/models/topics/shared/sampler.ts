@@ -1,6 +1,6 @@
-// A thread's sampler for the topics of a document under a trained model, and the two held-out scores. `open` brings
-// the tokens of a document into a random order; then its topics are sampled, or it is scored. All random numbers come
-// from the generator that `open` gets, so a result depends only on the seed and the document.
+// A per-thread sampler that infers a document's topics under a trained model, and computes two held-out scores. `open`
+// shuffles the document's tokens; the other methods then sample or score them. All random numbers come from the
+// generator passed to `open`, so a result depends only on the seed and the document.
 //
 //   document completion   θ from the first half of the tokens by Gibbs sampling (its posterior
 //                         mean), Σ ln p(w | θ) over the second half, p(w | θ) = Σ_k θ_k φ_kw
@@ -15,9 +15,9 @@ import type { Sweeps } from './unseen.ts';
 
 export type SamplerSizes = {
   readonly topics: number;
-  /** Most tokens in a document. */
+  /** Maximum document length, in tokens. */
   readonly tokens: number;
-  /** Number of particles; 0: no `leftToRight`. */
+  /** Number of particles for `leftToRight`; 0 if it is not used. */
   readonly particles: number;
 };
 

@@ -78,7 +78,7 @@ const dot = (a: Float64Array, b: Float64Array) =>
 function leading(matrix: Float64Array, n: number, seed: number): Float64Array {
   const prng = createPrng(seed);
   let v = Float64Array.from({ length: n }, () => prng.uniform() - 0.5);
-  // A shift of all eigenvalues by the matrix's norm: without it a negative one might have the largest magnitude.
+  // Shift all eigenvalues up by the matrix norm, or power iteration might converge to a large negative one.
   const shift = Math.sqrt(dot(matrix, matrix));
   let eigenvalue = 0;
   for (let step = 0; step < iterations; step++) {

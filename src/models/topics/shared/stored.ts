@@ -22,7 +22,7 @@ export function ldaState(stored: Stored): void {
   stored.check(length === 0 || length === words, `"vocabulary" must be ${words} words or none`);
   checkCounts(stored, 'word', words, topics);
   stored.integers('topic_totals', topics, [0, countMax]);
-  // Models of documents in files have no topics of documents.
+  // A model trained with --spill stores no per-document topics.
   const documents = stored.length('doc_starts') === 1 ? 0 : stored.count('documents', 0);
   checkCounts(stored, 'doc', documents, topics);
 }

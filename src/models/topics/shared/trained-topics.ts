@@ -15,14 +15,12 @@ import type { FiledCounts } from './filed-counts.ts';
 
 /** Topic counts of some words or documents. */
 export type TopicCounts = {
-  /** Number of the first word or document, if others come before: on other hosts, or in earlier parts of a file. */
+  /** Index of the first word or document. Set if earlier ones are on other hosts, or in earlier parts of a file. */
   readonly first?: number;
   readonly starts: Int32Array;
   readonly topic: Int32Array;
   readonly count: Int32Array;
-  /**
-   * All counts, if they stay in the files of a saved model. The arrays then have only the needed counts, or are empty.
-   */
+  /** Set if the counts stay in a saved model's files. The arrays above then hold only the needed counts, if any. */
   readonly filed?: FiledCounts;
 };
 

@@ -1,5 +1,4 @@
-// Settings for reading documents that a model was not trained on. They are shared, so that the same seed gives the
-// same topics everywhere.
+// Settings for inference on unseen documents. All callers share them, so the same seed gives the same topics.
 
 /** Sweeps of Gibbs sampling for a document's θ: first `burn` discarded sweeps, then `samples` averaged ones. */
 export type Sweeps = { readonly burn: number; readonly samples: number };
@@ -7,5 +6,5 @@ export type Sweeps = { readonly burn: number; readonly samples: number };
 export const seed = 1;
 /** Numbers of sweeps over a document for lda. */
 export const sweeps: Sweeps = { burn: 20, samples: 20 };
-/** For medlda: a single chain stays near its first topics, so many short chains are better than a few long ones. */
+/** For medlda: a single chain stays near its initial topics, so many short chains are better than a few long ones. */
 export const chains = { count: 10, sweeps: { burn: 10, samples: 10 } };

@@ -1,11 +1,11 @@
 // Dates as fractions of a year. The kernel for dates counts a month as 1/12 of a year and a day as 1/31 of a month,
-// so that a day is a whole number of 372nds.
+// so every date is a multiple of 1/372 year.
 
-/** Days of a year in this count. */
+/** Days per year in this calendar: 12 × 31. */
 export const yearDays = 372;
 const monthDays = 31;
 
-/** Names the beginning of a period of `length` days: a year, a month (2023-04) or a day (2023-04-09). */
+/** Formats the start of a period of `length` days as a year, a month (2023-04) or a day (2023-04-09). */
 function whenText(day: number, length: number): string {
   const year = Math.floor(day / yearDays);
   if (length >= yearDays) return String(year);
@@ -15,6 +15,6 @@ function whenText(day: number, length: number): string {
   return length >= monthDays ? month : `${month}-${two(rest % monthDays)}`;
 }
 
-/** Names the beginning of a period; `year` and `years` are in years, with fractions. */
+/** Formats the start of a period. `year` is the start and `years` the length, both in fractional years. */
 export const yearText = (year: number, years: number): string =>
   whenText(Math.round(year * yearDays), Math.round(years * yearDays));

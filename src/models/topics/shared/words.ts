@@ -1,4 +1,4 @@
-// A topic's words, best first, by
+// Ranks a topic's words by
 //
 //   relevance   r = λ ln φ_kw + (1 − λ) ln (φ_kw / p_w),  p_w = n_w / Σ n   (Sievert, Shirley 2014)
 //   weight      λ = 1: the most frequent words of the topic
@@ -19,7 +19,7 @@ import {
 /** λ with which people recognise topics best, according to Sievert and Shirley. */
 export const relevanceLambda = 0.6;
 
-/** Least occurrences of a word for a meaningful lift. */
+/** Minimum count that a word needs for its lift to be meaningful. */
 export const leastOf = (tokens: number): number =>
   Math.max(1, Math.min(10, Math.round(tokens / 20_000)));
 
@@ -27,8 +27,8 @@ export const leastOf = (tokens: number): number =>
 export type Ranked = (list: number) => readonly { readonly item: number; readonly score: number }[];
 
 /**
- * Ranks items by a kernel that writes lists of at most `top` items: assembly/topics/documents.ts. `rank` calls the
- * kernel for each part of the items, and after each call `number`, with the number of the part's first item.
+ * Builds `count` ranked lists of at most `top` items with a kernel: assembly/topics/documents.ts. For each part of the
+ * items, `rank` must call the kernel, and then `number` with the index of the part's first item.
  */
 function ranked(
   memory: Memory,
@@ -39,7 +39,7 @@ function ranked(
     const bytes = 16 * count * (top + 1);
     const lists = zeros(memory, bytes);
     const cells = memory.arena.i32.subarray(lists / 4, (lists + bytes) / 4);
-    // The kernel numbers the items of each part from 0. A final number n is stored as ~n, to tell it from these.
+    // The kernel writes indices within the part. They are converted to global indices n, stored as ~n to mark them.
     await rank(lists, (first = 0) => {
       for (let list = 0; list < cells.length; list += 4 * (top + 1)) {
         for (let at = list + 6, i = 0; i < cells[list]!; at += 4, i++) {
@@ -63,9 +63,9 @@ export type WordRanking = {
   readonly top: number;
   /** Topics that get a list. Default: all. */
   readonly chosen?: readonly number[];
-  /** Ranking: 1 by weight, 0 by lift. Default 1. */
+  /** 1 ranks by weight, 0 by lift. Default 1. */
   readonly lambda?: number;
-  /** Least number of occurrences in the training corpus. Default 1. */
+  /** Minimum count of a word in the training corpus. Default 1. */
   readonly least?: number;
 };
 

@@ -1,6 +1,5 @@
-// A worker that grows whole trees without the others: in one kernel call if possible, otherwise by the steps of the
-// common schedule, which it carries out itself. No worker waits for another, so small trees grow several times as
-// fast.
+// Lets a worker grow whole trees by itself: with a single kernel if possible, otherwise by running the steps of the
+// usual schedule locally. No worker waits for another, so small trees grow several times as fast.
 import type { Samples } from '../../../data/dataset.ts';
 import type { Context } from '../../../program/program.ts';
 import { roomAt } from './forest.ts';
@@ -19,10 +18,10 @@ import { choicesOf } from './tree.ts';
 import { boostRows, type Member, type Phase, type Turn, type WorkerState } from './worker.ts';
 import type { Range } from '../../../base/ranges.ts';
 
-/** Trees [first, last) of a turn. */
+/** Trees [first, last) of a round. */
 export type Trees = Turn & Range & { readonly kind: 'trees' };
 
-/** Returns a function that grows tree k of a turn by the steps of its schedule. */
+/** Returns a function that grows tree k of a round by the steps of its schedule. */
 function openSteps(team: Member): (k: number, turn: Turn) => void {
   const histograms = openHistograms(team);
   return (k, turn) => {
@@ -35,17 +34,17 @@ function openSteps(team: Member): (k: number, turn: Turn) => void {
   };
 }
 
-/** Cells that one kernel call adds up or searches: a few milliseconds. */
+/** Work per kernel call, in cells added up or searched. It takes a few milliseconds. */
 const budget = 5_000_000;
 
 /**
- * The kernel's job: its bytes; f64 cell of its own fields, after those of boost_find; i32 cells of its places, and of
- * the tree's numbers of nodes and words.
+ * Layout of the kernel's job struct. `noiseAt`: f64 index of the fields that follow boost_find's fields. `places`: i32
+ * index of the sizes and addresses. `found`: i32 index of the result, the tree's node count and word count.
  */
 const [jobBytes, noiseAt, places, found] = [328, 17, 40, 69];
 
 /**
- * Returns a function that grows tree k of a turn, and adds it to the scores. One kernel takes all steps of a tree
+ * Returns a function that grows tree k of a round, and adds it to the scores. One kernel takes all steps of a tree
  * (assembly/trees/whole.ts), with the same bits as the schedule in grow.ts.
  */
 function openWhole(ctx: Member): (k: number, turn: Turn) => void {
@@ -106,7 +105,7 @@ function openWhole(ctx: Member): (k: number, turn: Turn) => void {
   };
 }
 
-/** One worker for all rows. */
+/** A team of one worker, which has all rows. */
 export type Alone = ReturnType<typeof openAlone>;
 
 export function openAlone(

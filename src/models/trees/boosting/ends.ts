@@ -1,6 +1,6 @@
-// The ends of an interval around predicted numbers (../interval.ts): trees for a low and a high quantile. Held-out
-// rows stop the training early. They also tell how far both ends must move outwards so that the interval holds its
-// share of new rows (conformalized quantile regression, Romano, Patterson and Candès 2019).
+// Trains the ends of a prediction interval (../interval.ts): trees for a low and a high quantile. Held-out rows are
+// used for early stopping. They also determine how far both ends must move outwards to reach the requested
+// coverage (conformalized quantile regression, Romano, Patterson and Candès 2019).
 import type { Samples } from '../../../data/dataset.ts';
 import { truthOf } from '../../contract/evaluate.ts';
 import { heldLimit, isHeldOut } from '../../contract/held-out.ts';
@@ -13,7 +13,7 @@ import type { BoostOptions } from './team.ts';
 /** Held-out share of the rows, unless --held-out or --validation is given. */
 const heldOut = 0.2;
 
-/** A trained model of numbers. */
+/** A trained regression model. */
 type Grown = { readonly facts: End; readonly tensors: readonly Tensor[] };
 
 type Asked = {
@@ -23,7 +23,7 @@ type Asked = {
   readonly seed: number;
   /** `loss`: name of the objective in reports. */
   grow(options: BoostOptions, loss: string): Promise<Grown>;
-  /** The trees of an end as a model of their own. */
+  /** Wraps the trees of one end as a separate model. */
   modelOf(end: Grown): TrainedModel;
 };
 

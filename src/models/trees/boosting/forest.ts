@@ -1,5 +1,5 @@
 // The trees that boosting has grown, as the tensors of a model (../stored.ts). The worker that grows a tree writes it
-// to the buffer `grown`, which has a part for each class; the schedule appends the trees of a turn to the model in
+// to the buffer `grown`, which has a part for each class; the schedule appends the trees of a round to the model in
 // their order.
 import type { ScheduleContext } from '../../../program/program.ts';
 import { nodeFlags } from '../stored.ts';
@@ -18,7 +18,7 @@ function sizesOf({ turns, outputs, leaves, first }: BoostOptions): Sizes {
   };
 }
 
-/** Bytes of the trees in each buffer. */
+/** Bytes that the trees occupy in each buffer. */
 export const forestParts = ({ trees, nodes, words }: Sizes) => ({
   nodes: nodes * 16,
   notes: nodes * 8,
@@ -26,7 +26,7 @@ export const forestParts = ({ trees, nodes, words }: Sizes) => ({
   starts: (trees + 1) * 8,
 });
 
-/** Places of a grown tree in i32 cells: first its numbers of nodes and words, then nodes, notes and words. */
+/** The i32 indices of class k's tree in `grown`: its node count and word count, then its nodes, notes and words. */
 export function roomAt(
   { options: { leaves }, buffer }: Pick<Team, 'options' | 'buffer'>,
   k: number,
@@ -43,7 +43,7 @@ export function forestBuffers(options: BoostOptions) {
   ];
 }
 
-/** Writes the best tree with the allowed number of leaves. Returns the value of each leaf, by its node. */
+/** Writes the best tree with the allowed number of leaves. Returns (node id, value) for each leaf. */
 export function writeTree(
   ctx: Team,
   root: Node,
@@ -111,7 +111,7 @@ export function beginForest(ctx: Ctx): Sizes {
   return { trees, nodes, words };
 }
 
-/** Appends the trees of a turn. Returns the new sizes, and whether the next turn may improve the predictions. */
+/** Appends the trees of a round. Returns the new sizes, and whether the next round may improve the predictions. */
 export function addTrees(
   ctx: Ctx,
   before: Sizes,
@@ -124,7 +124,7 @@ export function addTrees(
   for (let k = 0; k < outputs; k++) {
     const own = roomAt(ctx, k);
     const [count, used] = [i32[own.at]!, i32[own.at + 1]!];
-    // Boosting does not begin at the quantile itself: the single leaf of a tree without a split comes nearer to it.
+    // The initial score is not exactly the quantile, so even a tree with a single leaf can improve it.
     const moves = loss.kind === 'quantile' && f32[own.nodes + 1] !== 0;
     mark(ctx, { trees, nodes, words });
     i32.copyWithin(to('nodes') + 4 * nodes, own.nodes, own.nodes + 4 * count);

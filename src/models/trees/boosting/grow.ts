@@ -1,4 +1,4 @@
-// Grows some trees of a turn: splits their roots and leaves, and adds the values of the leaves to the scores. Leaves
+// Grows some trees of a round: splits their roots and leaves, and adds the values of the leaves to the scores. Leaves
 // are split best first; all splits that are certain to be needed are made at once (tree.ts).
 import { onEveryPartition, type Shared, type Stepping } from '../../phases.ts';
 import type { Range } from '../../../base/ranges.ts';
@@ -10,7 +10,7 @@ import { boundsOf, leafCells, leafLimit, taskCells, type Team } from './team.ts'
 import type { Phase, Turn } from './worker.ts';
 
 type Steps<T> = Stepping<Shared<Phase>, void, T>;
-/** A growing tree: its number in the turn, its root, and its number of nodes. */
+/** A growing tree: its index in the round, its root, and its number of nodes. */
 type Tree = { readonly k: number; readonly root: Node; nodes: number };
 type Task = { readonly tree: Tree; readonly node: Node };
 
@@ -44,7 +44,7 @@ function writeTask(
   return side;
 }
 
-/** Finds the splits of a node's children. `part`: number of the first child's histogram among the workers' histograms. */
+/** Finds the splits of a node's children. `part`: index of the first child's histogram in each worker's buffer. */
 function findSplits(
   histograms: Histograms,
   { node, side, part }: { readonly node: Node; readonly side: number; readonly part: number },
@@ -106,7 +106,7 @@ function releaseAll(histograms: Histograms, node: Node): void {
   node.children?.forEach((child) => releaseAll(histograms, child));
 }
 
-/** Splits trees, from their roots on, until none can be split further. */
+/** Splits trees, starting at their roots, until none can be split further. */
 function* splitTrees(
   ctx: Team,
   histograms: Histograms,
@@ -130,7 +130,7 @@ function* splitTrees(
     if (next.length === 0) break;
     const tasks = fitting(ctx, histograms, next);
     if (tasks.length > 0) yield* splitNodes(ctx, histograms, { tasks, turn });
-    // Frees all histograms if no split fits: workers can fill them again from the rows.
+    // No split fits into memory, so free all histograms. Workers can refill them from the rows.
     else for (const { root } of trees) releaseAll(histograms, root);
   }
   for (const { root } of trees) releaseAll(histograms, root);

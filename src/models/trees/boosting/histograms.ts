@@ -5,7 +5,7 @@ import { histogramBytes, roomOf, type Team } from './team.ts';
 import type { Node, Split, Sums } from './tree.ts';
 import type { Turn } from './worker.ts';
 
-/** Smallest gain of a split, as a share of the node's value: smaller ones are rounding errors. */
+/** Minimum gain of a split, relative to the node's value. Smaller gains are rounding errors. */
 const leastGain = 1e-10;
 
 type Found = { readonly sums: Sums; readonly split: Split | undefined };
@@ -23,7 +23,7 @@ function foundAt({ f64, i32 }: Arena, job: number): Found {
     gain: f64[job64 + 6]!,
     column,
     bin: i32[job32 + 23]!,
-    // If no training row has a missing value here, missing values of later rows go where most rows go.
+    // If no training row has a missing value here, missing values go to the heavier child.
     missingLeft: way === 2 ? 2 * left.H > sums.H : way === 1,
     set: i32[job32 + 25] === 0 ? undefined : i32.slice(job32 + 26, job32 + 34),
     left,
@@ -31,7 +31,7 @@ function foundAt({ f64, i32 }: Arena, job: number): Found {
   return { sums, split };
 }
 
-/** Writes the sign of each column for boost_find; returns 0 if no column has a sign. */
+/** Writes each column's monotone constraint for boost_find. Returns the address, or 0 if there are no constraints. */
 export function placeSigns({ arena, data, options: { signs } }: Team): number {
   if (signs.length === 0) return 0;
   const { columns } = data as Samples;
@@ -41,7 +41,7 @@ export function placeSigns({ arena, data, options: { signs } }: Team): number {
   return at;
 }
 
-/** Finds splits by the histograms of all workers. */
+/** Merges the workers' histograms and finds splits in them. */
 export function openHistograms(ctx: Team) {
   const { arena, kernels, options, workers, partitions, hosts } = ctx;
   const data = ctx.data as Samples;
@@ -62,7 +62,7 @@ export function openHistograms(ctx: Team) {
     room,
     free,
     signOf: (column: number) => ways.get(column) ?? 0,
-    /** Adds up histogram `part` of all workers. The histogram of a parent becomes the histogram of the other child. */
+    /** Adds up histogram `part` of all workers. Subtracts the sum from `parent`, which leaves the sibling's. */
     take(part: number, parent = -1): number {
       const own = free.pop()!;
       const from = ctx.buffer('parts') + part * bytes;

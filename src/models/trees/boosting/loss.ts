@@ -14,7 +14,7 @@ import {
 import type { ValuesOf } from '../../contract/options.ts';
 import type { TreesFacts } from '../stored.ts';
 
-/** Numbers of the losses in kernels: assembly/trees/gradients.ts has the formulas, rank.ts there for rankings. */
+/** The kernels' codes for the losses. Formulas: assembly/trees/gradients.ts, and assembly/trees/rank.ts for ranking. */
 export const lossCode = {
   rank: 0,
   softmax: 1,
@@ -25,7 +25,7 @@ export const lossCode = {
   tweedie: 6,
 } as const;
 
-/** Largest change of a predicted logarithm by one tree: far from the optimum, Newton steps overshoot. */
+/** Maximum change that one tree may make to a log-scale score: far from the optimum, Newton steps overshoot. */
 export const stepMost = 3;
 
 export type Loss = {
@@ -36,11 +36,11 @@ export type Loss = {
   readonly start?: number;
   /** For quantiles: the range outside of which labels count as outliers. */
   readonly usual?: readonly [least: number, most: number];
-  /** Mean curvature of a row, 1 for squared errors. Present if the loss takes the place of squared errors. */
+  /** Mean curvature per row (squared error has 1). Set only if this loss automatically replaces squared error. */
   readonly curvature?: number;
 };
 
-/** The loss of a quantile. Outliers are labels that are far from the middle half of all labels (Tukey 1977). */
+/** The quantile loss. Labels more than 3 interquartile ranges beyond the quartiles count as outliers (Tukey 1977). */
 export function quantileLoss(labels: Int32Array | Float32Array, quantile: number): Loss {
   const [low = 0, start = 0, high = 0] = quantilesOf(labels, [0.25, quantile, 0.75]);
   const far = 3 * (high - low);
@@ -49,18 +49,18 @@ export function quantileLoss(labels: Int32Array | Float32Array, quantile: number
 
 type Given = {
   readonly task: string;
-  /** Undefined: the labels decide. */
+  /** If undefined, the loss is chosen from the labels. */
   readonly loss: ValuesOf<typeof lossOptions>['loss'] | undefined;
   readonly power: number;
   readonly delta: number | undefined;
   readonly quantile: number | undefined;
   readonly exposure: string | undefined;
   readonly monotone: string | undefined;
-  /** Link of the model that training continues. */
+  /** In a warm start, the link function of the earlier model. */
   readonly link?: TreesFacts['link'] | undefined;
 };
 
-/** The loss for numbers that the options ask for: --quantile implies the quantile loss. */
+/** The regression loss that the options ask for: --quantile implies the quantile loss. */
 export const lossNamed = ({
   loss = 'squared',
   quantile,
@@ -104,9 +104,9 @@ function spreadOf(numbers: Int32Array | Float32Array) {
 }
 
 /**
- * The loss for predicting means, if the user has named no loss. If a few labels are much larger than the others, and no
- * label is negative, errors mostly grow with the mean. The Tweedie loss allows for such errors, and the mean minimizes
- * this loss, too. `link`: the link of the model that training continues.
+ * The default regression loss: squared error, or Tweedie for heavy-tailed labels that are never negative. With such
+ * labels the error usually grows with the mean. The Tweedie loss allows for that, and still predicts the mean.
+ * In a warm start the earlier model's `link` decides instead of the tails.
  */
 function lossOfMean(labels: Int32Array | Float32Array, link: TreesFacts['link'] | undefined): Loss {
   const power = 1.5;
@@ -116,7 +116,7 @@ function lossOfMean(labels: Int32Array | Float32Array, link: TreesFacts['link'] 
   return { kind: 'tweedie', shape: power, curvature: mean ** (2 - power) };
 }
 
-/** Labels of the rows whose weight is above 0. `weights`: place of the weights of all rows, f32. */
+/** Labels of the rows whose weight is above 0. `weights`: address of the row weights, f32. */
 export const weighingLabels = (arena: Arena, data: Samples, weights: number) =>
   truthOf(arena, data).filter((_: number, row: number) => arena.f32[weights / 4 + row]! > 0);
 

@@ -1,5 +1,5 @@
-// Gradient boosted trees: each turn adds a tree that corrects the trees before it, or one for each of more than two
-// classes.
+// Gradient boosted trees. Each round (`turn` in the code) adds a tree that corrects the trees before it. With more than
+// two classes, a round adds one tree per class.
 //
 //   objective   `formula` below
 //
@@ -49,19 +49,19 @@ import { type BoostOptions, boostStepNs } from './team.ts';
 import { unauditedLockStep } from '../../contract/unused.ts';
 
 /**
- * Tables with at most this many rows are easily overfitted: up to three trainings on a part of the rows first find the
- * number and the shape of trees.
+ * Tables with at most this many rows are easily overfitted. For them, up to three trial trainings on part of the rows
+ * first choose the number and shape of the trees.
  */
 const smallRows = 10_000;
-/** Default number of rounds, and the most rounds of the training that finds their number. */
+/** `usual`: default number of rounds. `found`: maximum number of rounds when a trial training chooses it. */
 const rounds = { usual: 200, found: 500 };
-/** Default shape of trees. Trees for numbers use all columns: a sample would often lack the decisive column. */
+/** Default shape of trees. Regression trees use all columns: a sample would often lack the decisive column. */
 const plainTrees = { depth: 6, columnSample: 1 };
 /** Depth for small tables, chosen on half of the public tables of bench/peers/defaults. */
 const smallDepth = 5;
-/** Number of columns that each tree samples, for classes in small tables, and its limits as shares of all columns. */
+/** For classification on small tables, each tree samples `columns` columns, clamped to a share in [least, most]. */
 const sampled = { columns: 6, least: 0.2, most: 0.6 };
-/** Depth that is tried besides the default, and the most cells of a table for this trial: it then takes a few seconds. */
+/** A second depth to try, and the maximum table size in cells for such trials, which keeps them to a few seconds. */
 const [triedDepth, triedCells] = [8, 500_000];
 /**
  * Default minimum weight of a leaf. With many classes, each has a small probability p and a row weighs 2p (1 − p):
@@ -177,7 +177,7 @@ function signsOf(data: Samples, { monotone, task }: Options): BoostOptions['sign
 }
 
 /**
- * Parses groups of columns that may interact: `age,income;city,rooms`. Every other column is alone. @throws ERR_CONFIG
+ * Parses groups of columns that may interact: `age,income;city,rooms`. Unlisted columns act alone. @throws ERR_CONFIG
  */
 function togetherOf(data: Samples, { interactions }: Options): BoostOptions['together'] {
   if (interactions === undefined || interactions === '') return undefined;
@@ -189,14 +189,14 @@ function togetherOf(data: Samples, { interactions }: Options): BoostOptions['tog
   return [...groups, ...others.filter((column) => !listed.has(column)).map((column) => [column])];
 }
 
-/** Cells of a column in a histogram: a bin each, and one for missing values, rounded up to a power of two. */
+/** Histogram cells per column: one per bin and one for missing values, rounded up to a power of two. */
 function cellsFor({ host }: Session, kinds: number, columns: number): number {
   const all = host.arena.i32.subarray(kinds / 4, kinds / 4 + columns);
   const most = all.reduce((high, kind) => Math.max(high, Math.abs(kind)), 1);
   return 2 ** Math.ceil(Math.log2(most + 1));
 }
 
-/** Place of the rows' scores before the first tree, from exposures and a model to continue; 0: there are none. */
+/** Address of the rows' initial scores, from exposures and from a warm start's model; 0 if there is neither. */
 async function firstScores(
   session: Session,
   data: Samples,
@@ -208,7 +208,7 @@ async function firstScores(
   const { arena } = session.host;
   if (exposures === undefined) return from === undefined ? 0 : scoresAt(session, from, data);
   const at = from ? await scoresAt(session, from, data) : arena.allocate(data.rows * 8 + 16);
-  // The scores of a row are followed by the number of its trees.
+  // Stride 2: each row has its score, then its tree count.
   const scores = arena.f32.subarray(at / 4, at / 4 + 2 * data.rows);
   if (from === undefined) scores.fill(0);
   exposures.values.forEach((exposure, row) => (scores[2 * row]! += Math.log(exposure)));
@@ -218,14 +218,14 @@ async function firstScores(
 const meanOf = (values: Float32Array) =>
   values.reduce((sum, value) => sum + value, 0) / values.length;
 
-/** The loss to minimize. @throws ERR_CONFIG if `from`, the model that training continues, has another loss */
+/** The loss to minimize. @throws ERR_CONFIG if `from`, the model of a warm start, has a different loss */
 function lossFor(
   { host: { arena } }: Session,
   data: Samples,
   asked: { readonly given: Options; readonly weights: number; readonly from?: TreesFacts },
 ): Loss {
   const { given, weights, from } = asked;
-  // A loss that the user chose for the first model has to be chosen again.
+  // A loss that the user named for the earlier model is not inherited: it must be named again.
   const before = from?.loss ? 'sum' : from?.link;
   const loss = lossOf(arena, data, { ...given, link: before }, weights);
   const link = linkOf(loss);
@@ -236,7 +236,7 @@ function lossFor(
   return loss;
 }
 
-/** Handles events of a run whose objective is not the model's, and reports that objective as `name`. */
+/** Event handler for an auxiliary run: renames `objective` to `name` in its progress events. */
 const reportedAs =
   (session: Session, name: string): Session['onEvent'] =>
   (event, thread) => {
@@ -245,7 +245,7 @@ const reportedAs =
     session.onEvent({ ...event, values: { ...others, [name]: objective } }, thread);
   };
 
-/** Returns a function that grows trees by options. `loss`: name of the objective in reports, if not the model's. */
+/** Returns a function that runs boosting with given options. `loss` renames the objective in progress reports. */
 const growing =
   (
     session: Session,
@@ -256,7 +256,7 @@ const growing =
     }: Pick<TrainRequest<Samples>, 'data' | 'seed' | 'partitions'>,
   ) =>
   async (asked: BoostOptions, loss?: string) => {
-    // The options count rows, and kernels count curvature.
+    // `minLeaf` and `lambda` are given in rows; the kernels expect them in units of curvature.
     const { curvature = 1 } = asked.loss;
     const { minLeaf, lambda } = asked;
     const options = { ...asked, minLeaf: curvature * minLeaf, lambda: curvature * lambda };
@@ -275,7 +275,7 @@ function shapeFor(
   { rows, columns }: Samples,
   { task, leaves, depth, columnSample }: Options,
 ): Pick<BoostOptions, 'depth' | 'columnSample'> {
-  // If the number of leaves is given, the usual depth stays: a lower one might not hold them.
+  // With --leaves, keep the usual depth: a shallower tree might not have room for that many leaves.
   const isSmall = rows <= smallRows && task !== 'ranking' && leaves === 0;
   const samples = isSmall && depth === undefined && task === 'classification';
   const share = Math.min(sampled.most, Math.max(sampled.least, sampled.columns / columns));
@@ -285,7 +285,7 @@ function shapeFor(
   };
 }
 
-/** True if a first training finds the number of trees: for small tables, or if a metric decides when to stop. */
+/** True if a trial training chooses the number of trees: for small tables, or if a metric decides when to stop. */
 const findsTurns = (
   { earlyStopping, stopBy, task }: Pick<Options, 'earlyStopping' | 'stopBy' | 'task'>,
   { rows }: Pick<Samples, 'rows'>,
@@ -326,23 +326,23 @@ async function findTrees(
     const found = await judge({ ...best.options, ...change }, { ...session, keeping: undefined });
     if (found.objective < best.objective) best = found;
   }
-  // States of --checkpoint are found by the number of their run. This call skips a number, so that a state with trees
-  // of the usual shape never continues with another shape.
+  // Checkpoints are looked up by run number. Skip one number, so that a checkpoint with trees of the usual shape is
+  // never resumed with a different shape.
   if (best !== first) session.keeping?.begin('');
   return best;
 }
 
-/** Least mean of weights that may be counts. */
+/** Weights with a smaller mean than this are assumed not to be counts. */
 const leastMean = 0.1;
 
-/** Scales smaller weights, such as shares of all rows, to a mean of 1: else no leaf would reach the usual minimum. */
+/** Rescales small weights, such as weights that sum to 1, to a mean of 1. Otherwise no leaf would reach `minLeaf`. */
 function asCounts(weights: Float32Array): Float32Array {
   const known = weights.filter((weight) => weight > 0);
   const mean = meanOf(known);
   return mean < leastMean ? weights.map((weight) => weight / mean) : weights;
 }
 
-/** Most columns that lie side by side: their histograms fit into the processor's first-level cache. */
+/** Maximum number of interleaved columns, chosen so that their histograms fit into the L1 cache. */
 const widthMax = 24;
 const widthOf = (columns: number) => Math.ceil(columns / Math.ceil(columns / widthMax));
 

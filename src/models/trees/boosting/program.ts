@@ -1,4 +1,4 @@
-// Boosting (Friedman 2001) as a schedule: each turn computes gradients and grows trees, until the loss of held-out
+// Boosting (Friedman 2001) as a schedule: each round computes gradients and grows trees, until the loss of held-out
 // rows stops falling. All sums are of integers, so the model has the same bits on any number of threads and hosts.
 import type { Samples } from '../../../data/dataset.ts';
 import { defineProgram, type ScheduleContext, type Setup } from '../../../program/program.ts';
@@ -32,25 +32,25 @@ import { boostRows, startWorker, sumCells, type Phase, type Turn } from './worke
 
 type Work = Shared<Phase> | Trees;
 type Ctx = ScheduleContext<BoostOptions, StepState<Work, void>> & {
-  /** Set if the schedule's thread does the worker's part: for small tables, whose work takes less time than a message. */
+  /** Set if the scheduler thread does the work itself. On small tables the work is cheaper than a message. */
   readonly here?: Alone;
 };
 type Steps<T> = Stepping<Work, void, T>;
 
-/** All state that lasts longer than a turn, besides the scores and the trees. */
+/** State carried from round to round, apart from the scores and the trees. */
 type State = {
   turn: number;
-  /** Loss of the previous turn, which determines how gradients of numbers are rounded. */
+  /** Loss of the previous round. For regression it sets the scale at which gradients are quantised. */
   loss: number;
   objective: number;
-  /** For losses of a logarithm: largest possible sums of gradients and curvatures, which determine their rounding. */
+  /** For log-link losses: upper bounds on the sums of gradients and curvatures. They set the quantisation scales. */
   sizes: readonly [slopes: number, curves: number];
-  /** True if the previous turn found a split. */
+  /** True if the previous round found a split. */
   grows: boolean;
-  /** `score`: the loss or the negative metric, `objective`: the loss. */
+  /** The best round so far. `score` is the loss or the negated metric; `objective` is always the loss. */
   best: { readonly turn: number; readonly score: number; readonly objective: number };
   forest: Sizes;
-  /** Offset that is added to the scores of numbers, and the weight of all rows. */
+  /** Constant added to regression scores, and the total weight of all rows. */
   readonly offset: number;
   readonly weight: number;
 };
@@ -60,7 +60,7 @@ function* carryOut(ctx: Ctx, phase: Phase): Steps<void> {
   else yield* onEveryPartition<Phase>(ctx, phase);
 }
 
-/** Σ over the partitions, in their order, of each cell of `sums`. */
+/** Adds up each cell of `sums` over the partitions, in partition order. */
 function totals(ctx: Ctx): Float64Array {
   const cells = sumCells(ctx.data as Samples);
   const at = ctx.buffer('sums');
@@ -68,11 +68,11 @@ function totals(ctx: Ctx): Float64Array {
   return ctx.arena.f64.slice(ctx.buffer('total') / 8, ctx.buffer('total') / 8 + cells);
 }
 
-/** Score before the first tree, for numbers. */
+/** Initial score for regression. */
 function startOf({ loss, exposure }: BoostOptions, mean: number, weight: number): number {
   // A ranking depends only on differences of scores.
   if (loss.kind === 'rank') return 0;
-  // Half an event is assumed if there was none.
+  // If all labels are 0, assume half an event to avoid log(0).
   if (loss.kind === 'tweedie') return Math.log((mean || 0.5 / weight) / exposure);
   const [least = Infinity, most = Infinity] = loss.usual ?? [];
   // Outliers may move the mean of the labels away from nearly all of them.
@@ -80,7 +80,7 @@ function startOf({ loss, exposure }: BoostOptions, mean: number, weight: number)
   return loss.kind === 'quantile' && isUsual ? mean : (loss.start ?? mean);
 }
 
-/** Sets the scores before the first tree, the log odds of the classes or the mean, and computes the total weight. */
+/** Sets the initial scores (the classes' log odds, or the mean), and computes the total weight. */
 function* begin(ctx: Ctx): Steps<State> {
   const { options, arena } = ctx;
   const K = (ctx.data as Samples).classes.length;
@@ -95,7 +95,7 @@ function* begin(ctx: Ctx): Steps<State> {
     if (options.first === undefined) offset = startOf(options, mean, weight);
     loss = Math.max(0, sums[2]! - 2 * offset * sums[1]! + offset * offset * weight) / 2;
   } else if (options.first === undefined) {
-    // Counts half a row more for each class, since a class may have no rows.
+    // Smooth by half a row per class, since a class may have no rows.
     const odds = Array.from(sums.subarray(0, K), (x) => Math.log((x + 0.5) / (weight + K / 2)));
     prior = options.outputs === 1 ? [odds[1]! - odds[0]!] : odds;
   } else prior = new Array<number>(options.outputs).fill(0);
@@ -106,14 +106,14 @@ function* begin(ctx: Ctx): Steps<State> {
   return { turn: 0, loss, sizes: [0, 0], objective: 0, grows: true, best, forest, offset, weight };
 }
 
-/** The largest factors for rounding gradients and curvatures, by the largest sums: see assembly/trees/gradients.ts. */
+/** Largest quantisation scales for gradients and curvatures whose sums cannot overflow: assembly/trees/gradients.ts. */
 function scalesOf(weight: number, gradients: number): Turn['scales'] {
-  // A power of two, so that whole weights stay exact.
+  // A power of two, so that integer weights stay exact.
   const h = 2 ** Math.floor(Math.log2(2 ** 31 / Math.max(weight, 1e-30)));
   return [2 ** 30 / Math.max(gradients, 1e-30), h];
 }
 
-/** The factors for rounding the gradients of a turn. For rankings, gradients are sums over pairs, computed here. */
+/** The quantisation scales for a round's gradients. For ranking, this also computes the gradients, over row pairs. */
 function* scalesFor(ctx: Ctx, state: State): Steps<Turn['scales']> {
   const { turn, loss, weight, offset } = state;
   const { kind, shape } = ctx.options.loss;
@@ -128,8 +128,8 @@ function* scalesFor(ctx: Ctx, state: State): Steps<Turn['scales']> {
       return scalesOf(curves, slopes);
     }
     case 'tweedie': {
-      // A turn without trees finds the first sums. Afterwards a tree changes each logarithm by at most `stepMost`,
-      // which limits their growth.
+      // A dry round, without trees, measures the initial sums. After that, a tree changes a log-scale score by at most
+      // `stepMost`, which bounds how fast the sums grow.
       if (turn === 0) {
         const roots = { first: 0, last: 0 };
         yield* carryOut(ctx, { kind: 'turn', turn, offset, scales: [0, 0], noise: 0, roots });
@@ -162,7 +162,7 @@ function noiseOf({ options }: Ctx, { loss, weight }: State): number {
   }
 }
 
-/** Returns the value of the deciding metric for the trees so far, on held-out rows: the larger, the better. */
+/** Computes the early-stopping metric of the trees so far, on held-out rows. Larger is better. */
 type Metric = (offset: number) => number;
 
 /** Evaluates the trees so far. */
@@ -178,8 +178,8 @@ function judge(ctx: Ctx, state: State, metric: Metric | undefined): void {
 }
 
 /**
- * Grows a tree for each output: one worker grows each tree alone, or all workers grow them together. In the latter
- * case the turn has already begun the trees in `roots`.
+ * Grows a tree for each output: either each tree on one worker, or on all workers together. In the second case the
+ * `turn` phase has already filled the root histograms of the trees in `roots`.
  */
 function* growAll(
   ctx: Ctx,
@@ -201,7 +201,7 @@ function* growAll(
   }
 }
 
-/** Computes a turn; returns true after the last one. */
+/** Computes a round; returns true after the last one. */
 function* pass(
   ctx: Ctx,
   { histograms, metric }: { histograms: Histograms | undefined; metric: Metric | undefined },
@@ -234,13 +234,13 @@ function end(ctx: Ctx, { best, turn, offset, objective }: State): void {
   ctx.share('results', 0, 48);
 }
 
-/** Returns for each turn the context that grows its trees: with one worker, this thread computes most turns itself. */
+/** Picks the context for each round. With one worker, the scheduler thread computes most rounds itself. */
 function besides(ctx: Ctx): (turn: number) => Ctx {
   const atOnce = turnsAtOnce(ctx);
   let near: Ctx | undefined;
   return (turn) => {
     if (turn % atOnce === 0) return ctx;
-    // Inherits from the context instead of copying it: a copy would keep the clock of this moment.
+    // Inherits from the context instead of copying it: a copy would freeze `clock` at its current value.
     near ??= Object.create(ctx, {
       here: { value: openAlone(ctx, { worker: 0, state: startWorker(ctx) }) },
     }) as Ctx;

@@ -1,5 +1,5 @@
-// Values of the leaves of a tree that predicts a quantile: the quantile of the residuals in each leaf. Workers count
-// residuals in 256 steps, then divide the step with the quantile into 256 steps, and so on. Counts are integers, so
+// Leaf values for quantile regression: the quantile of the residuals in each leaf. Workers count the residuals in 256
+// buckets. The bucket that holds the quantile is then split into 256 buckets, and so on. Counts are integers, so
 // their sums do not depend on the workers.
 import type { Samples } from '../../../data/dataset.ts';
 import { onEveryPartition, type Shared, type Stepping } from '../../phases.ts';
@@ -7,13 +7,13 @@ import { leafCells, spreadCells, type Team } from './team.ts';
 import type { Node } from './tree.ts';
 import { sumCells, type Phase } from './worker.ts';
 
-/** Number of such divisions. After three, a step is as fine as float32, unless outliers have widened the first steps. */
+/** Number of refinement passes. Three reach float32 precision, unless outliers have widened the initial range. */
 function passesFor(range: number, [least, most]: readonly [least: number, most: number]): number {
   const wider = range / (1024 * (most - least));
   return 3 + (wider > 1 && wider < Infinity ? Math.ceil(Math.log2(wider) / 8) : 0);
 }
 
-/** The step that contains the quantile; −1 or 256 if it lies below or above all steps. */
+/** The bucket that contains the quantile; −1 or 256 if it lies below or above all buckets. */
 function stepOf(counts: Float64Array, quantile: number): number {
   const all = counts.reduce((sum, count) => sum + count, 0);
   let before = 0;
@@ -24,7 +24,7 @@ function stepOf(counts: Float64Array, quantile: number): number {
   return 0;
 }
 
-/** The least and the largest residual of all rows. */
+/** The minimum and maximum residual over all rows. */
 function leftOf(ctx: Team): { readonly least: number; readonly most: number } {
   const cells = sumCells(ctx.data as Samples);
   const of = (cell: number) =>

@@ -1,4 +1,4 @@
-// A metric of the held-out rows that decides, in place of the loss, when boosting has enough trees.
+// Early stopping by a metric on the held-out rows, instead of by the loss (--stop-by).
 import type { Samples } from '../../../data/dataset.ts';
 import type { Context } from '../../../program/program.ts';
 import { truthOf } from '../../contract/evaluate.ts';

@@ -1,5 +1,5 @@
-// The team that grows a tree: all workers with the schedule, each with a share of the rows; or a single worker with
-// all rows and memory of its own (alone.ts).
+// The team that grows a tree. It is either the scheduler and all workers, each with a share of the rows, or a single
+// worker with all rows and its own buffers (alone.ts).
 import type { Samples } from '../../../data/dataset.ts';
 import { workersFor } from '../../../base/threads.ts';
 import { align } from '../../../memory/address.ts';
@@ -13,12 +13,12 @@ import { stepMost, type Loss } from './loss.ts';
 /** Options that the boosting model passes to its program. */
 export type BoostOptions = Binned &
   HeldOut & {
-    /** Trees of a turn: one, or one for each class. */
+    /** Trees per round: one, or one per class. */
     readonly outputs: number;
     readonly loss: Loss;
-    /** Groups of rows that the loss `rank` ranks among themselves. */
+    /** For the loss `rank`: the groups within which rows are ranked. */
     readonly groups: Groups | undefined;
-    /** Largest number of turns, and largest number of turns without an improvement on held-out rows. */
+    /** Maximum number of rounds. `patience`: maximum number of rounds without an improvement on held-out rows. */
     readonly turns: number;
     readonly patience: number;
     readonly depth: number;
@@ -26,28 +26,28 @@ export type BoostOptions = Binned &
     readonly rate: number;
     readonly lambda: number;
     readonly minLeaf: number;
-    /** Metric of the held-out rows that decides which turn was the best; undefined: the loss. */
+    /** Metric of the held-out rows that picks the best round; if undefined, the loss does. */
     readonly stopBy: string | undefined;
-    /** Share of the rows that is drawn for a turn. */
+    /** Share of the rows sampled in each round. */
     readonly sample: number;
-    /** Columns by which trees may split; `width` columns lie side by side in memory. */
+    /** Columns that trees may split on. `width` columns are interleaved in memory. */
     readonly columns: readonly number[];
     /** Share of these columns that is drawn for each tree. */
     readonly columnSample: number;
     /** Groups of columns that may interact; undefined: all may. */
     readonly together: readonly (readonly number[])[] | undefined;
     readonly width: number;
-    /** Cells of a column in a histogram. */
+    /** Histogram cells per column. */
     readonly cells: number;
-    /** Columns with which the prediction may only rise (1) or fall (−1). */
+    /** Monotone constraints: the prediction may only rise (1) or fall (−1) with the column. */
     readonly signs: readonly (readonly [column: number, sign: number])[];
-    /** Place of the rows' scores before the first tree, from a given model and from exposures; 0: there are none. */
+    /** Address of the rows' initial scores, from a warm start's model and from exposures; 0 if there is neither. */
     readonly from: number;
-    /** Offset of the given model. */
+    /** Constant term of a warm start's model. */
     readonly offset: number;
     /** Mean exposure of the rows; 1 without exposures. */
     readonly exposure: number;
-    /** Trees of the given model, which stay as they are. */
+    /** Trees of a warm start's model; they are kept unchanged. */
     readonly first: FirstTrees | undefined;
   };
 
@@ -71,22 +71,22 @@ type Sizes = Pick<Team, 'data' | 'options' | 'alone'>;
 export const histogramBytes = ({ data, options }: Pick<Team, 'data' | 'options'>): number =>
   (data as Samples).columns * options.cells * 8;
 
-/** i32 cells of a leaf: tree, node, value (f32); and of a split: the fields that `grow` reads, then 8 words of a set. */
+/** Record sizes in i32. A leaf: tree, node, value (f32). A split: the fields `grow` reads, then an 8-word bit set. */
 export const [leafCells, taskCells] = [4, 16];
 
-/** Counters (8 bytes) of a leaf's residuals: below all steps, in each of 256 steps, above them. */
+/** Number of 8-byte counters for a leaf's residuals: one for underflow, 256 buckets, one for overflow. */
 export const spreadCells = 258;
 
 /** Bytes of a growing node in assembly/trees/whole.ts. */
 export const growingBytes = 128;
 
-/** Memory for a worker's histograms, and for the schedule's. A tree of depth 7 always has room. */
+/** Histogram memory budget of each worker and of the scheduler. `leastKept` ensures that a tree of depth 7 fits. */
 const roomBytes = 256 * 2 ** 20;
 const [leastKept, mostKept] = [64, 4096];
 
 /**
- * Numbers of trees that grow at once, of histograms that the schedule keeps, and of histograms that a worker fills
- * (`parts`).
+ * Divides the histogram budget. `trees`: trees grown at once. `kept`: histograms that the scheduler keeps. `parts`:
+ * histograms that a worker fills.
  */
 export function roomOf(of: Sizes) {
   const { outputs, depth, leaves } = of.options;
@@ -98,7 +98,7 @@ export function roomOf(of: Sizes) {
   return { trees, kept: trees * each, parts: trees * Math.max(1, Math.ceil(each / 2)) };
 }
 
-/** Largest number of leaves of a tree; Infinity: only its depth is limited. */
+/** Maximum number of leaves per tree, or Infinity if only the depth limits it. */
 export const leafLimit = ({ options: { leaves, depth } }: Pick<Team, 'options'>): number =>
   leaves < 2 ** depth ? leaves : Infinity;
 
@@ -136,14 +136,14 @@ export function teamBuffers(of: Sizes, workers: number): Readonly<Record<string,
 export const growersOf = ({ workers, options }: Pick<Team, 'workers' | 'options'>): number =>
   Math.min(workers, options.outputs);
 
-/** Nanoseconds of one thread for each cell: to add a row's cell, to search a histogram's, to add up two histograms'. */
+/** Single-thread cost in ns: adding a row's value to a histogram, searching a histogram cell, merging two cells. */
 const [rowNs, findNs, mergeNs] = [0.7, 2.2, 0.3];
-/** Nanoseconds of a phase besides the work itself: for messages to all workers and back. */
+/** Overhead of a phase in ns: the messages to all workers and back. */
 const phaseNs = 400_000;
-/** Factor by which the rows take longer in a team, whose workers share caches and wait for the slowest. */
+/** Slowdown of filling histograms in a team: its workers share caches and wait for the slowest. */
 const crowding = 1.4;
 
-/** Nanoseconds of one thread to fill the histograms of a tree. */
+/** Estimated single-thread time to fill the histograms of one tree. */
 function fillNs({ data, options }: Pick<Team, 'data' | 'options'>): number {
   const { rows, columns, nonzeros } = data as Samples;
   const { depth, leaves, sparse } = options;
@@ -153,19 +153,19 @@ function fillNs({ data, options }: Pick<Team, 'data' | 'options'>): number {
   return rowNs * (cells + 4 * rows) * (1 + Math.min(depth, leaves) / 2);
 }
 
-/** Nanoseconds of one thread for a step: a level of one tree, or whole trees of several independent outputs. */
+/** Estimated single-thread time of a step: one level of a tree, or with several outputs all trees of a round. */
 export function boostStepNs(of: Pick<Team, 'data' | 'options'>): number {
   const { outputs, depth } = of.options;
   return outputs > 1 ? outputs * fillNs(of) : fillNs(of) / depth;
 }
 
 /**
- * The setup with the workers that take part. Every host has all rows: if steps are too short for hosts to exchange
- * histograms after each, the first worker of the first host boosts alone.
+ * Restricts the setup to the workers that take part. If steps are too short to pay for exchanging histograms between
+ * hosts, worker 0 trains alone. It can, because every host has all rows.
  */
 export function castOf<S extends Setup<BoostOptions>>(setup: S): S {
   if (setup.hosts.length === 1 || workersFor(boostStepNs(setup), 2) > 1) return setup;
-  // Inherits from the setup instead of copying it: a copy would keep the clock of this moment.
+  // Inherits from the setup instead of copying it: a copy would freeze `clock` at its current value.
   const first = { workers: { value: 1 }, hosts: { value: [{ first: 0, last: 1 }] } };
   return Object.create(setup, first) as S;
 }
@@ -194,10 +194,10 @@ export function boundsOf({ loss, rate }: BoostOptions): readonly [least: number,
   return [-most, most];
 }
 
-/** Time and turns after which a schedule that grows trees itself returns to the event loop. */
+/** A scheduler that grows trees itself yields to the event loop after this much time or this many rounds. */
 const [pauseNs, pauseTurns] = [5_000_000, 16];
 
-/** Turns in a row for a schedule with one worker: the worker computes the first turn, the schedule all other turns. */
+/** Rounds per batch when there is only one worker. The worker computes the first round, the scheduler the rest. */
 export function turnsAtOnce(setup: Setup<BoostOptions>): number {
   if (setup.workers > 1 || setup.hosts.length > 1) return 1;
   const turns = Math.floor(pauseNs / (setup.options.outputs * fillNs(setup)));

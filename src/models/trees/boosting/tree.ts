@@ -1,12 +1,12 @@
-// A growing tree, as its schedule represents it. Leaves are split best first: the next is the one whose split lowers
-// the loss most. The gains below a split are only known after it, so all leaves that may come next by the known gains
-// are split at once; the finished tree keeps only the first splits in the final order.
+// The scheduler's representation of a growing tree. Leaves are split best first, by how much a split lowers the loss.
+// A child's gain is known only after its parent is split. So all leaves that qualify by the gains known so far are
+// split at once, speculatively. The finished tree keeps only the splits that strict best-first order would make.
 import { createPrng } from '../../../base/prng.ts';
 import type { BoostOptions } from './team.ts';
 
 /**
- * Columns by which a node may be split: the columns drawn for its tree, reduced to those that may interact with the
- * columns of the splits above the node.
+ * Columns that a node may split on. They are drawn for its tree, and must be allowed to interact with the columns of
+ * all splits above the node.
  */
 export type Choices = {
   readonly columns: readonly number[];
@@ -14,7 +14,7 @@ export type Choices = {
   readonly groups: readonly (readonly number[])[] | undefined;
 };
 
-/** Draws the tree's share of the columns, by the number of the tree, and returns them in ascending order. */
+/** Samples a tree's columns, seeded by the tree's index, and returns them in ascending order. */
 export function choicesOf(
   { columns, columnSample: share, together: groups }: BoostOptions,
   seed: number,
@@ -52,13 +52,13 @@ export type Node = {
   readonly id: number;
   readonly depth: number;
   readonly sums: Sums;
-  /** Limits of the node's value, if the prediction may only rise or fall with a column. */
+  /** Bounds on the node's value; monotone constraints narrow them. */
   readonly bounds: readonly [least: number, most: number];
   /** Columns by which the node may be split. */
   readonly choices: Choices;
   /** The node's best split; undefined if none lowers the loss enough. */
   split: Split | undefined;
-  /** Number of the node's histogram; −1: none. */
+  /** Index of the node's histogram, or −1 if it has none. */
   histogram: number;
   children: readonly [Node, Node] | undefined;
 };
@@ -101,7 +101,7 @@ function openNodes() {
   };
 }
 
-/** A tree with a limited number of leaves: its splits, the nodes to split next, and its leaves without these splits. */
+/** `done`: nodes already split. `next`: nodes to split next. `leaves`: the current leaves, including `next`. */
 type Chosen = { readonly done: Node[]; readonly next: Node[]; readonly leaves: Node[] };
 
 /** Chooses all splits of a tree without a limit of leaves. */
@@ -146,7 +146,7 @@ export function valueOf(
 
 type Born = Pick<Node, 'id' | 'depth' | 'sums' | 'bounds' | 'choices'>;
 
-/** A leaf whose split is not known yet. All nodes are made here: objects with one order of fields are read faster. */
+/** A leaf whose split is not known yet. All nodes are made here: one object shape keeps property access fast. */
 export const newNode = ({ id, depth, sums, bounds, choices }: Born): Node => ({
   id,
   depth,
@@ -158,7 +158,7 @@ export const newNode = ({ id, depth, sums, bounds, choices }: Born): Node => ({
   children: undefined,
 });
 
-/** Limits of the children's values below a split by a column with a sign: predictions rise (1) or fall (−1). */
+/** Bounds on the children's values after a split on a monotone column. `sign`: rising (1) or falling (−1). */
 function boundsBelow(
   { bounds }: Node,
   { sums, lambda, sign }: { readonly sums: readonly Sums[]; lambda: number; sign: number },
@@ -169,7 +169,7 @@ function boundsBelow(
   return sign > 0 ? [low, high] : [high, low];
 }
 
-/** The children of a split node. `sign`: the prediction may only rise (1) or fall (−1) with the column; 0: both. */
+/** The children of a split node. `sign`: the prediction may only rise (1) or fall (−1) with the column; 0: either. */
 export function childrenOf(
   node: Node,
   { split, id, lambda, sign }: { split: Split; id: number; lambda: number; sign: number },

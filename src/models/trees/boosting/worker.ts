@@ -1,13 +1,13 @@
-// The workers' part of boosting: gradients, histograms and splits of their own rows. Every host holds all rows; a
-// worker has those of its partitions, sorted by leaf for each tree that grows.
+// The workers' part of boosting: gradients, histograms and splits of their own rows. Every host holds all rows. A
+// worker handles the rows of its partitions, and keeps them sorted by leaf for each growing tree.
 //
-//   prior   weights of the classes, or the mean of the numbers
+//   prior   sums the weights of each class, or the labels for regression
 //   pairs   for rankings: sums the gradients of pairs of rows
-//   turn    computes gradients, and begins trees as `roots` does
+//   turn    starts a round: computes gradients, then does the same as `roots`
 //   roots   begins trees: fills the histograms of their roots
 //   grow    carries out splits, and fills the histogram of the smaller child of each
-//   spread  for quantiles: counts the residuals in each leaf, step by step
-//   settle  adds the trees to the scores, after which a worker keeps no state for the next turn
+//   spread  for quantiles: counts the residuals of each leaf in buckets
+//   settle  adds the trees to the scores, after which a worker keeps no state for the next round
 import type { Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import type { Context, PushContext } from '../../../program/program.ts';
@@ -27,7 +27,7 @@ import {
   type Team,
 } from './team.ts';
 
-/** Parameters for the gradients of a turn; `scales`: factors before rounding. */
+/** Parameters of a boosting round. `scales`: factors by which gradients and curvatures are quantised to integers. */
 export type Turn = {
   readonly turn: number;
   readonly scales: readonly [g: number, h: number];
@@ -51,7 +51,7 @@ export type Member = Team &
   Pick<PushContext<BoostOptions, WorkerState>, 'state' | 'worker' | 'poll'>;
 type Ctx = Member;
 
-/** f64 cells of a partition's sums: weights of the classes in `prior`, else losses and weights. */
+/** Number of f64 sums per partition: class weights in the `prior` phase, losses and weights in other phases. */
 export const sumCells = ({ classes }: Samples): number => align(Math.max(classes.length, 4), 8);
 
 /** Bytes of work memory for boost_gradients and boost_fill. */
@@ -61,10 +61,10 @@ export function startWorker({ arena, data, options }: Context<BoostOptions>) {
   const ranks = options.groups === undefined ? 0 : rankBytes(options.groups);
   const spare = arena.allocate(Math.max((data as Samples).rows * 4 + 64, ranks, workBytes));
   return {
-    /** By tree and node: the node's rows, as a range in the order of the tree. */
+    /** For each tree, a map from a node to its rows, as a range in the tree's part of `order`. */
     segments: Array.from({ length: options.outputs }, () => new Map<number, Range>()),
     spare,
-    /** For rows as lists of entries: place for the bins of one column, by row. */
+    /** For sparse rows: address of a buffer for one column's bins, indexed by row. */
     codes: options.sparse === undefined ? 0 : arena.allocate((data as Samples).rows + 16),
   };
 }
@@ -77,11 +77,11 @@ function rowsOf(ctx: Ctx, { first, last }: Range): Range {
   return { first: partitionAt(ctx, first).first, last: partitionAt(ctx, last - 1).last };
 }
 
-/** Place of row number `at` in the order of tree k. */
+/** Address of position `at` in tree k's row order. */
 const ordered = (ctx: Ctx, k: number, at: number) =>
   ctx.buffer('order') + (k * (ctx.data as Samples).rows + at) * 4;
 
-/** Rows of one kernel call: a few milliseconds. */
+/** Rows per kernel call, which then takes a few milliseconds. */
 const chunkRows = 32_768;
 
 /** Fills this worker's histogram number `part` with rows of tree k. */
@@ -91,7 +91,7 @@ function fill(ctx: Ctx, k: number, { first, last }: Range, part: number): void {
   const { columns: d, rows: n } = data;
   const { kinds, sparse, cells: size } = options;
   const cells = ctx.buffer('parts') + partPlace(ctx, part);
-  // Work memory of the kernel; for lists of entries it also holds the sum over all rows.
+  // Work memory of the kernel; for sparse rows it also holds the sum over all rows.
   const total = ctx.state.spare;
   kernels.boost_clear(d, kinds, size, cells);
   ctx.arena.f64[total / 8] = 0;
@@ -105,7 +105,7 @@ function fill(ctx: Ctx, k: number, { first, last }: Range, part: number): void {
   if (sparse) kernels.sparse_rest(d, kinds, sparse.usual, size, cells, total);
 }
 
-/** Place and stride of a column's bins by row. For lists of entries, the bins of the given rows are written first. */
+/** Address and row stride of a column's bins. For sparse rows, first unpacks the bins of the given rows. */
 function binsOf(ctx: Ctx, column: number, [count, rows]: readonly [number, number]) {
   const { width, bins, sparse } = ctx.options;
   const { rows: n } = ctx.data as Samples;
@@ -120,7 +120,7 @@ function binsOf(ctx: Ctx, column: number, [count, rows]: readonly [number, numbe
 const partPlace = (ctx: Ctx, part: number): number =>
   (ctx.worker * roomOf(ctx).parts + part) * histogramBytes(ctx);
 
-/** Shares the worker's first `count` histograms with the schedule. */
+/** Shares the worker's first `count` histograms with the scheduler. */
 function shareParts(ctx: Ctx, count: number): void {
   if (count > 0) ctx.share('parts', partPlace(ctx, 0), count * histogramBytes(ctx));
 }
@@ -150,7 +150,7 @@ function settle(ctx: Ctx, { first, last }: Range, count: number): void {
   ctx.share('scores', first * bytes, (last - first) * bytes);
 }
 
-/** Calls `add` for the rows of each partition, with a cleared place for their sums. */
+/** Calls `add` for the rows of each partition, with the address of the partition's zeroed sums. */
 function sumUp(ctx: Ctx, { first, last }: Range, add: (rows: Range, sums: number) => void): void {
   const { arena } = ctx;
   const data = ctx.data as Samples;
@@ -173,14 +173,14 @@ function prior(ctx: Ctx, partitions: Range): void {
   });
 }
 
-/** Sets the scores before the first turn. */
+/** Sets the scores before the first round. */
 function score(ctx: Ctx, { first, last }: Range): void {
   const { outputs, from } = ctx.options;
   const places = [ctx.buffer('prior'), from, ctx.buffer('scores')] as const;
   ctx.kernels.boost_start(first, last, outputs, ...places);
 }
 
-/** Sums the gradients of pairs for the rows of whole groups, in the place of their gradients. */
+/** For ranking: sums each row's pairwise gradients, group by group, into the buffer `gradients`. */
 function pairs(ctx: Ctx, partitions: Range, turn: number): void {
   const { kernels, options, state, seed } = ctx;
   const { directory, weights } = options;
@@ -260,7 +260,7 @@ function grow(ctx: Ctx, count: number): void {
   shareParts(ctx, parts);
 }
 
-/** Counts the residuals of each leaf's rows, in the steps that the buffer `ranges` gives. */
+/** Counts the residuals of each leaf's rows, in the buckets that the buffer `ranges` defines. */
 function spread(ctx: Ctx, { leaves, offset }: Phase & { readonly kind: 'spread' }): void {
   const { arena, kernels, options, state } = ctx;
   const bytes = leaves * spreadCells * 8;

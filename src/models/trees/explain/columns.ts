@@ -1,5 +1,5 @@
-// Effects of columns in a model of trees: their share of all gains, and partial dependence: the mean score for each
-// value of a column, averaged over the other columns of the training data (Friedman 2001, section 8.2).
+// Column effects in a tree model: share of the total gain, and partial dependence. The latter is the mean score for
+// each value of a column, averaged over the other columns of the training data (Friedman 2001, section 8.2).
 import { shareOf, type Explained, type Tree } from './trees.ts';
 
 /** Share of each column in the gains of all splits. */

@@ -21,9 +21,8 @@ type Facts = TreesFacts & ColumnFacts;
 const curveMax = 16;
 
 /**
- * Values for the curve of a column, one for each range between its thresholds: the least seen value, the middles, the
- * largest seen value. Models of earlier versions did not save the seen values: there each range is represented by its
- * upper end.
+ * The x values of a column's curve, one per range between its thresholds: the training minimum, the midpoints, and the
+ * training maximum. Models from earlier versions lack `seen`; for them each range is represented by its upper end.
  */
 function valuesBetween(limits: readonly number[], column: number, seen?: Seen): number[] {
   const [first = 0, last = 0] = [limits[0], limits.at(-1)];
@@ -37,7 +36,7 @@ function valuesBetween(limits: readonly number[], column: number, seen?: Seen): 
 /** Conversion of the trees' sums to the explained score. */
 type Settled = {
   of(scores: readonly number[]): number;
-  /** Slopes of the score between two rows: the change of each sum times its slope adds up to the change of the score. */
+  /** One slope per sum, such that Σ_k slope_k · (to_k − from_k) equals the change of the score. */
   factors(from: readonly number[], to: readonly number[]): readonly number[];
 };
 
@@ -47,7 +46,7 @@ function settling({ link, classes }: Facts, one: number): Settled {
   // Predictions with a logarithmic scale are explained as logarithms.
   const through = link === 'exp' ? (s: number) => s : throughLink(link);
   const isOdds = classes.length > 0 && link !== 'votes';
-  /** With two classes, the first scores 0. */
+  /** Per-class scores. With two classes, the first class has the score 0. */
   const each = (scores: readonly number[]) =>
     isOdds && scores.length === 1 ? [0, ...scores] : scores.map(through);
   const slope = (a: number, b: number) => {
@@ -71,7 +70,7 @@ type Opened = {
 
 function curveOf(
   { scores, trees, settled }: Opened,
-  // Trees read a column of the file as one column of the data.
+  // For trees, a field always maps to a single column: there is no one-hot encoding.
   { feature, columns: [column = 0] }: Field,
   seen: Seen | undefined,
 ): readonly Point[] {

@@ -1,6 +1,6 @@
 // Contributions of columns to one prediction: Shapley values (Lundberg, Erion and Lee 2018). Unknown columns of a row
-// are averaged over the rows that the tree was grown on, by the weights of its nodes. Together with the mean they add
-// up to the prediction.
+// are averaged over the tree's training rows, using the node weights. The contributions and the mean add up to the
+// prediction.
 //
 // On the path to a leaf, the splits by a column k pass the share z_k of the training rows if the column is unknown;
 // if it is known, they pass this row (o_k = 1) or not (o_k = 0). If every column is known with probability q, the
@@ -41,7 +41,7 @@ function ruleOf(n: number): Rule {
   };
 }
 
-/** Shares that the splits by a column pass: of this row (o_k) and of the training rows (z_k). */
+/** The fraction that passes a path's splits on one column: `one` (o_k) for this row, `zero` (z_k) for training rows. */
 type Gate = { readonly one: number; readonly zero: number };
 const open: Gate = { one: 1, zero: 1 };
 

@@ -8,11 +8,11 @@ import type { TreesFacts } from '../stored.ts';
 
 export type Tree = ReturnType<typeof weighed>;
 
-/** Share of a node's training rows that go to a child; a half if their weights are unknown or 0. */
+/** Share of a node's training rows that go to a child; 0.5 if the node's weight is unknown or 0. */
 export const shareOf = (tree: Tree, child: number, node: number): number =>
   tree.weight(node) > 0 ? tree.weight(child) / tree.weight(node) : 0.5;
 
-/** One score of a model: for numbers and for two classes the only one, otherwise the score of a class. */
+/** The trees behind one score. Regression and two-class models have a single score; others have one per class. */
 export type Explained = {
   readonly trees: readonly Tree[];
   /** Offset that is added to all trees. */

@@ -5,15 +5,15 @@ import type { Arena } from '../../../memory/arena.ts';
 export type Draws = ReturnType<typeof drawsOf>;
 
 /**
- * Largest number of draws for each row with a weight. If the weights are larger, each draw weighs more; with this
- * many draws trees hardly differ anyway.
+ * Caps the draws per tree at this many times the number of rows with a weight. Beyond the cap, each draw weighs more
+ * instead. With so many draws the trees hardly differ anyway.
  */
 const drawsMax = 16;
 
 /**
- * The place of the cumulated weights of the rows (f64), the number of rows that a tree draws, and the weight of each.
- * If the sum of the weights is below the number of weighted rows, weights are no counts: then each tree draws that
- * number of rows, and each draw weighs 1.
+ * Returns `ends`, the address of the cumulative row weights (f64); `count`, the draws per tree; and `worth`, the weight
+ * of a draw. If the mean positive weight is below 1, the weights cannot be counts. Each tree then draws as many rows as
+ * have a positive weight, and each draw weighs 1.
  */
 export function drawsOf({ f64, allocate }: Arena, weights: Float32Array) {
   const ends = allocate(weights.length * 8);

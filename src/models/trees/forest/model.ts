@@ -1,7 +1,7 @@
 // Random forest: trees that each see a part of the rows and, at every split, of the columns (Breiman 2001). Rows are
 // drawn by their weights.
 //
-//   ŷ(x) = the mean over the trees of the leaf that x comes to: shares of classes, or a number
+//   ŷ(x) = the mean over the trees of the leaf that x reaches: shares of classes, or a number
 //
 // The objective is the out-of-bag error: every row is predicted by the trees that were grown without it. For classes
 // it is the share of wrong rows, for numbers the mean squared error. A warm start keeps the model's trees and adds
@@ -98,18 +98,17 @@ const growing =
     return { run: done, grown, trees, nodes, bags: bufferOf(done, 'bags') };
   };
 
-/** Forests of more than `manyTrees` trees are worth a trial with `triedTrees`, which draw at most `triedRows` rows. */
+/** Above `manyTrees` trees, small trial forests are grown first: `triedTrees` trees on at most `triedRows` rows. */
 const [manyTrees, triedTrees, triedRows] = [30, 12, 10_000];
 
 type Shape = Pick<GrowOptions, 'tries' | 'minLeaf'>;
 
-/** Share by which trying all columns must lower the error: it takes far longer, and smaller differences are chance. */
+/** Relative drop in error that trying all columns must achieve: it is far slower, and smaller drops are noise. */
 const clearly = 0.06;
 
 /**
- * The shape of trees for numbers with the lowest out-of-bag error, which depends on the table: first leaves of at
- * least 5 rows or 2, then splits that try a third of the columns or all. For a large table, each tree of the trial
- * draws a sample.
+ * Tunes regression trees by out-of-bag error: first `minLeaf` (5 or 2), then `tries` (a third of the columns, or all).
+ * On a large table, each trial tree is grown on a subsample.
  */
 async function findShape(
   session: Session,
@@ -125,7 +124,7 @@ async function findShape(
   },
 ): Promise<Shape> {
   const { arena } = session.host;
-  // States of --checkpoint are found by the number of their run. Trials on a large table save none, so the final
+  // Checkpoints are looked up by run number. Trials on a large table save no checkpoints, so the final
   // training is run 0.
   const grow = growOn(rows > triedRows ? { ...session, keeping: undefined } : session);
   const sampled = (): Draws => {
@@ -179,7 +178,7 @@ export const randomForest = defineModel({
     if (weights !== undefined) return weightsInMemory;
     return interval === undefined ? undefined : '--interval keeps rows';
   },
-  // Lists of rows for one thread: other threads grow trees only if memory is left.
+  // Counts the row lists of one thread only: further threads grow trees only if memory is left.
   needs: (sketched) => binnedBytes(sketched, hasLists(sketched.data)) + sketched.data.rows * 33,
   state: treesState,
   train: seeing(async (session, request) => {
@@ -294,7 +293,7 @@ async function judgeAll(
   };
 }
 
-/** Predicts each row by the trees that were grown without it; if there are none for any row, by all trees. */
+/** Predicts each row by the trees that were grown without it. If no row is out of bag, uses all trees. */
 async function judgeOutOfBag(
   session: Session,
   trained: TrainedModel,

@@ -2,7 +2,7 @@
 // seed and its number alone.
 //
 //   worker    grows tree after tree in its own memory (assembly/trees/forest.ts)
-//   schedule  assigns their places in the forest, in the order of the trees' numbers
+//   schedule  assigns each tree its offset in the forest, in tree order
 //   worker    copies them there; in the end the schedule shares all trees with the hosts
 import { SystemError } from '../../../base/errors.ts';
 import { createPrng } from '../../../base/prng.ts';
@@ -46,9 +46,9 @@ export type GrowOptions = Binned & {
   readonly columns: readonly number[];
   readonly first: FirstTrees | undefined;
   readonly room: Budget;
-  /** The way in which rows with weights are drawn. */
+  /** How rows are drawn, if they have weights. */
   readonly draws: Draws | undefined;
-  /** Several targets, in place of the label. */
+  /** Set if the forest predicts several targets instead of one label. */
   readonly several: SeveralTargets | undefined;
 };
 
@@ -64,7 +64,7 @@ function outputsOf({ data, options }: Pick<Setup<GrowOptions>, 'data' | 'options
 
 type Work =
   | ({ readonly kind: 'grow' } & Range)
-  /** Copies the worker's trees into the forest, after the given numbers of nodes and words. */
+  /** Copies the worker's trees into the forest, at the node and word offsets in `behind`. */
   | { readonly kind: 'place'; readonly behind: Count };
 /** Nodes and words of each tree. */
 type Grown = readonly Count[];
@@ -72,13 +72,13 @@ type Grown = readonly Count[];
 type Growing = { readonly job: number; readonly counts: number; readonly room: Room };
 type State = { growing: Growing | undefined };
 
-/** Cells that a kernel processes between two checks of the clock: a few milliseconds. */
+/** Cells that a kernel processes between two calls of `poll`. They take a few milliseconds. */
 const budget = 2_000_000;
-/** Memory for the trees that a worker grows in a phase, if all had the largest possible size. */
+/** Memory budget for the trees that a worker grows in one phase, assuming worst-case tree sizes. */
 const roomBytes = 64 * 2 ** 20;
-/** Most nodes and words of a forest. */
+/** Maximum size of a forest. */
 const forestMost: Count = { nodes: 40_000_000, words: 80_000_000 };
-/** Least number of phases of a forest, after each of which the training can end early. */
+/** A forest is grown in at least this many phases, because training can stop early only between phases. */
 const phasesMin = 8;
 
 /** Largest possible numbers of nodes and words of a tree. */
@@ -103,7 +103,7 @@ function treesAtOnce(setup: Setup<GrowOptions>, growers: number): number {
   return Math.max(1, Math.min(Math.floor(roomBytes / bytes), fair));
 }
 
-/** Room for the whole forest. */
+/** Capacity of the whole forest, in nodes and words. */
 function forestSize(setup: Setup<GrowOptions>): Count {
   const { trees, first, room } = setup.options;
   const tree = largestTree(setup);
@@ -163,7 +163,7 @@ function openJob(ctx: PushContext<GrowOptions, State>): Growing {
   return { job, counts: list(), room: openRoom(arena, largestTree(ctx), outputs) };
 }
 
-/** For rows that are mostly zeros: lists the entries by column, too, and writes the fields of the job from STARTS on. */
+/** For sparse rows: builds a column-major copy of the entries, and writes the job's fields from STARTS on. */
 function openListed(
   { arena, kernels, options, data }: PushContext<GrowOptions, State>,
   job: number,
@@ -284,7 +284,7 @@ function mark({ arena, buffer }: Ctx, most: Count, { trees, nodes, words }: Done
   arena.i32.set([nodes, words], buffer('starts') / 4 + 2 * trees);
 }
 
-/** Copies the trees of the model to which the forest adds. */
+/** In a warm start, copies the trees of the earlier model. */
 function beginForest(ctx: Ctx, most: Count): Done {
   const { first } = ctx.options;
   const done = { trees: first?.trees ?? 0, nodes: first?.nodes ?? 0, words: first?.words ?? 0 };
@@ -294,7 +294,7 @@ function beginForest(ctx: Ctx, most: Count): Done {
   for (const [name, bytes] of Object.entries(known)) {
     ctx.arena.copy(ctx.buffer(name), first.at[name]!, bytes);
   }
-  // The training rows of these trees are unknown, so the trees count as grown on all rows and evaluate none.
+  // The training rows of these trees are unknown. Mark every row as in the bag, so out-of-bag scores skip them.
   ctx.arena.u8.fill(255, ctx.buffer('bags'), ctx.buffer('bags') + bags);
   return done;
 }

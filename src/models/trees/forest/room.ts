@@ -1,6 +1,6 @@
-// Memory of a forest. The size of its trees is not known in advance, and the largest possible size is often a hundred
-// times as much. So a worker grows trees in memory that doubles when it is full, and the whole forest gets the rest
-// of the host's memory.
+// Memory of a forest. Tree sizes are not known in advance, and the worst case is often a hundred times the actual
+// size. So a worker grows trees in a buffer that doubles when it is full, and the whole forest gets the rest of the
+// host's memory.
 import { together } from '../../../base/together.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import type { Arena } from '../../../memory/arena.ts';
@@ -8,7 +8,7 @@ import type { Session } from '../../contract/model.ts';
 import { isMostlyZeros } from '../../rows.ts';
 import { bagBytes } from '../score.ts';
 
-/** Parts of a tree, in bytes: nodes, a note for each, and words (assembly/trees/walk.ts). */
+/** Bytes per node, per note (each node has one), and per word: see assembly/trees/walk.ts. */
 export const sizes = { nodes: 16, notes: 8, words: 4 } as const;
 export const parts = ['nodes', 'notes', 'words'] as const;
 export type Part = (typeof parts)[number];
@@ -18,13 +18,13 @@ export const countOf = ({ nodes, words }: Count, part: Part) => (part === 'words
 
 /** Budget that the hosts have agreed on. */
 export type Budget = {
-  /** Bytes for the whole forest, which lies on every host. */
+  /** Bytes for the whole forest. Every host holds a full copy. */
   readonly forest: number;
-  /** Threads of each host that grow trees. */
+  /** For each host, the number of threads that grow trees. */
   readonly growers: readonly number[];
 };
 
-/** True if trees grow on lists of entries, which have 24 bits for the number of a row: assembly/trees/listed.ts. */
+/** True if the rows are stored as sparse lists, whose row indices have 24 bits: assembly/trees/listed.ts. */
 export const hasLists = (data: Samples): boolean => isMostlyZeros(data) && data.rows < 2 ** 24;
 
 /** Bytes of a thread's memory for growing trees, which openJob allocates. */
@@ -65,13 +65,13 @@ export function fitting(bytes: number, tree: Count, most: Count): Count {
 }
 
 const firstRoom: Count = { nodes: 16_384, words: 32_768 };
-/** Least number of cells that make a call of forest_grow worth it. */
+/** Minimum work per call of forest_grow, in cells. If less fits, the buffer is enlarged first. */
 const cellsMin = 4096;
 
 /**
- * Cells that forest_grow may search before it could write more than `left`: a node costs at least 16 cells and has
- * two children; the words of a leaf cost half a cell each, except for the last leaf. `tree`: the largest size of a
- * tree.
+ * A work budget for forest_grow, in cells, under which its output cannot exceed the free space `left`. Splitting a node
+ * costs at least 16 cells and writes two children. Each cell of work yields at most two leaf words, not counting the
+ * last leaf. `tree` is the worst-case size of a tree.
  */
 function cellsFor(left: Count, tree: Count, classes: number): number {
   const ofNodes = left.nodes >= tree.nodes ? Infinity : 8 * (left.nodes - 4);
@@ -81,7 +81,7 @@ function cellsFor(left: Count, tree: Count, classes: number): number {
 
 export type Room = ReturnType<typeof openRoom>;
 
-/** A worker's memory for its trees, one after the other. `tree`: the largest size of a tree. */
+/** A growable buffer in which a worker stores its trees back to back. `tree`: the worst-case size of a tree. */
 export function openRoom(arena: Arena, tree: Count, classes: number) {
   let size: Count = { nodes: 0, words: 0 };
   let used: Count = { nodes: 0, words: 0 };
@@ -101,9 +101,9 @@ export function openRoom(arena: Arena, tree: Count, classes: number) {
     }
   };
   return {
-    /** Places where the next tree begins, by part. */
+    /** Addresses of the next tree's nodes, notes and words. */
     places: () => parts.map((part) => at[part] + countOf(used, part) * sizes[part]),
-    /** Cells that may be searched next, when the tree has `grown` so far. If there are too few, the memory is doubled. */
+    /** Work budget for the next kernel call, given the tree's size so far. Doubles the buffer if it is too small. */
     cells(grown: Count): number {
       for (;;) {
         const left = {

@@ -1,6 +1,5 @@
 // Samples for the intervals of a forest (../interval.ts): for each leaf the label of one out-of-bag row, drawn at
-// random from the rows that come to it. Labels of the leaf's training rows would be closer to each other than those
-// of new rows.
+// random from the rows that reach it. The labels of the leaf's training rows would understate the spread on new rows.
 import { createPrng } from '../../../base/prng.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import { truthOf } from '../../contract/evaluate.ts';
@@ -11,7 +10,7 @@ import { eachSum, withNodes } from '../predict.ts';
 import { bagBytes } from '../score.ts';
 import type { TreesFacts } from '../stored.ts';
 
-/** The number of each node in its tree. */
+/** Each node's index within its tree. */
 function numbersOf(starts: Int32Array, count: number): Float32Array {
   const numbers = new Float32Array(count);
   for (let tree = 0; 2 * tree + 2 < starts.length; tree++) {
@@ -23,13 +22,13 @@ function numbersOf(starts: Int32Array, count: number): Float32Array {
 
 type Grown = {
   readonly data: Samples;
-  /** Places of the trees' bags, with a bit for each training row, and of the rows' weights. */
+  /** Addresses of the trees' bags, with a bit for each training row, and of the rows' weights. */
   readonly bags: number;
   readonly weights: number;
   readonly seed: number;
 };
 
-/** Draws the samples; returns their place. */
+/** Draws the samples; returns their address. */
 export async function drawSamples(
   session: Session,
   trained: TrainedModel,

@@ -1,5 +1,5 @@
-// Several targets of a forest: each tree grows for all of them (assembly/trees/several.ts), and is then converted to
-// a tree for each.
+// Multi-target forests. Each tree is grown for all targets together (assembly/trees/several.ts), and is then converted
+// to one tree per target.
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples, Target } from '../../../data/dataset.ts';
 import type { Arena } from '../../../memory/arena.ts';
@@ -11,7 +11,7 @@ export type SeveralTargets = ReturnType<typeof placeTargets>;
 
 const shown = ({ name }: Target) => `"${name}"`;
 
-/** The task of all targets. @throws ERR_CONFIG where some are classes and others numbers */
+/** The task of all targets. @throws ERR_CONFIG if some are classes and others numbers */
 export function taskOfAll(targets: readonly Target[]): 'classification' | 'regression' {
   const numbers = targets.filter(({ labels }) => labels === 'number');
   const classes = targets.filter(({ labels }) => labels === 'class');
@@ -23,13 +23,13 @@ export function taskOfAll(targets: readonly Target[]): 'classification' | 'regre
   throw new SystemError('ERR_CONFIG', `${rule}: ${found}\n${remedy}`);
 }
 
-/** The mean of a target. It is subtracted from the numbers, so that f32 keeps the digits by which splits are compared. */
+/** The mean of a target. Targets are centred, so that f32 has enough precision to compare splits. */
 function meanOf(arena: Arena, { place }: Target, rows: number): number {
   const values = arena.f32.subarray(place / 4, place / 4 + rows);
   return values.reduce((sum, value) => sum + value, 0) / rows;
 }
 
-/** Puts the targets of a row side by side. */
+/** Writes the targets into the arena, interleaved by row. */
 export function placeTargets(arena: Arena, { rows }: Samples, targets: readonly Target[]) {
   const areNumbers = taskOfAll(targets) === 'regression';
   const T = targets.length;
@@ -65,7 +65,7 @@ export function placeTargets(arena: Arena, { rows }: Samples, targets: readonly 
 export type JointTrees = Readonly<Record<'nodes' | 'words' | 'starts', Int32Array>>;
 
 const wordsOfSet = 8;
-/** From this share on, a leaf counts as pure: shares are rounded. */
+/** A leaf counts as pure if one class has a larger share than this. The margin allows for rounding. */
 const whole = 1 - 1e-6;
 
 /** The trees with only the leaf values of target t. */

@@ -1,11 +1,11 @@
-// The texts of categories. LightGBM writes a list of texts for each categorical column of a pandas table, in their
-// order, but not which column a list belongs to. Its facts about the columns narrow this down: unordered categories
-// are columns of categories, ordered categories are columns of numbers, and unused columns may be of any kind.
+// Matches category names to columns. LightGBM saves a list of names for each categorical column of a pandas table, in
+// column order, but does not say which column a list belongs to. `feature_infos` narrows this down: unordered
+// categories appear there as categorical, ordered categories as numeric, and unused columns may be either.
 //
 //   feature_infos        [20:70]   -1:0:1:2             none
 //   pandas_categorical             [Bern, Oslo, Rome]   [only]
 
-/** Facts about a column: its largest category, or the range of its numbers, or that the model does not use it. */
+/** A column's entry in `feature_infos`: its largest category code, its numeric range, or unused. */
 export type ColumnInfo =
   | { readonly kind: 'category'; readonly largest: number }
   | { readonly kind: 'number'; readonly least: number; readonly largest: number }
@@ -22,9 +22,9 @@ function canHave(info: ColumnInfo, count: number): boolean {
 }
 
 /**
- * For every column and number of assigned lists: whether the remaining lists can be assigned to the columns from this
- * one on, in their order. `isStrict`: every column of categories must get a list. Otherwise its categories may be
- * plain numbers.
+ * Dynamic programming over (column, list): can the lists from `list` on be assigned, in order, to the columns from
+ * `column` on? With `isStrict`, every categorical column must get a list. Otherwise its categories may be plain
+ * numbers.
  */
 function reachable(infos: readonly ColumnInfo[], lists: readonly Texts[], isStrict: boolean) {
   const width = lists.length + 1;
@@ -45,7 +45,7 @@ function reachable(infos: readonly ColumnInfo[], lists: readonly Texts[], isStri
   return { isPossible: ends(0, 0), takes, skips };
 }
 
-/** Indices of the lists that may belong to each column; −1: it may have none. */
+/** For each column, the indices of the lists that may belong to it. −1 stands for no list. */
 function choices(infos: readonly ColumnInfo[], lists: readonly Texts[], isStrict: boolean) {
   const { isPossible, takes, skips } = reachable(infos, lists, isStrict);
   if (!isPossible) return undefined;

@@ -1,10 +1,10 @@
-// The JSON that LightGBM's dump_model gives.
+// Reads the JSON that LightGBM's dump_model writes.
 import type { ForeignTree } from '../foreign.ts';
 import type { ColumnInfo } from './categories.ts';
 import type { Described } from './read.ts';
 import { linearLeaves, missingWay, type missingTypes } from './text.ts';
 
-/** Early versions have numbers of rows in place of weights. */
+/** Early LightGBM versions write row counts instead of weights. */
 type Leaf = {
   readonly leaf_value: number;
   readonly leaf_weight?: number;
@@ -13,7 +13,7 @@ type Leaf = {
 type Inner = {
   readonly split_feature: number;
   readonly split_gain: number;
-  /** For categories `1||3`. */
+  /** For a categorical split, a list such as `1||3`. */
   readonly threshold: number | string;
   readonly decision_type: '<=' | '==';
   readonly default_left: boolean;

@@ -17,9 +17,9 @@ import { readText } from './text.ts';
 
 /** Contents of a model, read from text or JSON. */
 export type Described<Node> = {
-  /** `binary sigmoid:1` */
+  /** Name and settings, such as `binary sigmoid:1`. */
   readonly objective: string;
-  /** Number of trees of a turn. */
+  /** Trees per boosting round. */
   readonly outputs: number;
   readonly features: number;
   readonly names: readonly string[];
@@ -104,7 +104,7 @@ function takeOver<Node>(path: string, described: Described<Node>): ReadModel {
 
 const isText = (text: string) => /^\s*tree\r?\n/.test(text);
 
-/** True if a text is a model of LightGBM, by a line that only its models have. */
+/** Recognises a LightGBM model by its first line, or by a JSON key that only LightGBM writes. */
 export const isLightgbm = (text: string): boolean =>
   isText(text) || /"tree_structure"\s*:/.test(text);
 

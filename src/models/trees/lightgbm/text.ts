@@ -1,4 +1,4 @@
-// The text that LightGBM's save_model writes: lines `name=values`, first those of the model, then those of each tree.
+// Reads the text that LightGBM's save_model writes: lines `name=values`, first for the model, then for each tree.
 //
 //   tree                         Tree=0
 //   version=v4                   num_leaves=3
@@ -26,7 +26,7 @@ function wordsOf(lines: Lines, name: string): readonly string[] {
   return found === '' ? [] : found.split(' ');
 }
 
-/** A number as C++ prints it. */
+/** Parses a number as C++ prints it, including `inf`. */
 const parse = (word: string): number => Number(word.replace(/^(-?)inf$/, '$1Infinity'));
 
 function numbersOf(lines: Lines, name: string, count: number): readonly number[] {
@@ -47,10 +47,10 @@ export const bitsOf = (words: readonly number[]): number[] =>
       .map((bit) => 32 * i + bit),
   );
 
-/** How LightGBM represents missing values, by two bits of `decision_type`. */
+/** LightGBM's kinds of missing values, indexed by bits 2 and 3 of `decision_type`. */
 export const missingTypes = ['None', 'Zero', 'NaN'] as const;
 
-/** The side of missing values, and whether zeros count as missing. */
+/** Which child missing values go to, and whether zeros count as missing. */
 export function missingWay(
   missing: (typeof missingTypes)[number],
   { defaultLeft, threshold }: { readonly defaultLeft: boolean; readonly threshold: number },
@@ -66,7 +66,7 @@ function treeOf(lines: Lines): ForeignTree<number> {
   const inner = (name: string) => (leaves < 2 ? [] : numbersOf(lines, name, leaves - 1));
   const [columns, gains, thresholds] = ['split_feature', 'split_gain', 'threshold'].map(inner);
   const [ways, left, right] = ['decision_type', 'left_child', 'right_child'].map(inner);
-  // Early versions have numbers of rows in place of weights.
+  // Early LightGBM versions write row counts instead of weights.
   const kind = lines.has('leaf_weight') ? 'weight' : 'count';
   const weights = lines.has(`internal_${kind}`) ? inner(`internal_${kind}`) : [];
   const values = numbersOf(lines, 'leaf_value', leaves);

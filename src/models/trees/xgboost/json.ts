@@ -1,6 +1,6 @@
-// XGBoost's models in its own JSON (its documentation: "Introduction to Model IO"), as far as trees need it. A split
-// in XGBoost sends x < condition to the left, while nodes of this library send x ≤ value: value is the f32 next below
-// the condition.
+// Types for the part of XGBoost's JSON format that trees need (see "Introduction to Model IO" in its documentation).
+// XGBoost sends x < condition to the left, while this library sends x ≤ value. So value is the largest f32 below the
+// condition.
 
 export type JsonTree = {
   readonly left_children: readonly number[];
@@ -14,7 +14,7 @@ export type JsonTree = {
   readonly loss_changes: readonly number[];
   readonly sum_hessian: readonly number[];
   readonly base_weights: readonly number[];
-  /** Categories that go right, one split after the other. */
+  /** Categories that go right, concatenated over all splits. */
   readonly categories: readonly number[];
   readonly categories_nodes: readonly number[];
   readonly categories_segments: readonly number[];
@@ -23,7 +23,7 @@ export type JsonTree = {
   readonly tree_param: Readonly<Record<string, string>>;
 };
 
-/** Categories of a column: UTF-8 bytes of the texts, one after the other, or whole numbers. */
+/** Categories of a column: the concatenated UTF-8 bytes of their names, or integers. */
 export type JsonCategories = {
   readonly offsets?: readonly number[];
   readonly values: readonly number[];
@@ -34,11 +34,11 @@ export type JsonTrees = {
   /** The output to which each tree adds. */
   readonly tree_info: readonly number[];
   readonly trees: readonly JsonTree[];
-  /** Number of trees before each turn, and of all. Absent in version 1, where all turns have equally many trees. */
+  /** Index of each round's first tree, then the total. Absent in version 1, where all rounds have the same size. */
   readonly iteration_indptr?: readonly number[];
   /** Categories of each column; only files from version 3.1 on have them. */
   readonly cats?: { readonly enc: readonly JsonCategories[] };
-  /** Factors of the trees, from DART's dropout. Factors may be missing for the last trees: these are 1. */
+  /** Scale factor of each tree, from DART's dropout. The list may end early; the remaining factors are 1. */
   readonly weight_drop?: readonly number[];
 };
 
@@ -57,7 +57,7 @@ export function treesIn(booster: JsonBooster): JsonTrees {
 
 export type JsonModel = {
   readonly learner: {
-    /** `best_iteration`: the best turn of a model with early stopping. */
+    /** `best_iteration`: the best round of a model with early stopping. */
     readonly attributes: Readonly<Record<string, string>>;
     readonly feature_names: readonly string[];
     readonly feature_types: readonly string[];

@@ -38,7 +38,7 @@ const links: Readonly<Record<string, TreesFacts['link']>> = {
   'rank:map': 'sum',
 };
 
-/** Converts the first prediction to a score. */
+/** Inverse link functions: they convert `base_score` to a raw score. */
 const scoreOf: Readonly<Partial<Record<TreesFacts['link'], (base: number) => number>>> = {
   logistic: (base) => Math.log(base / (1 - base)),
   chance: (base) => Math.log(base / (1 - base)),
@@ -48,11 +48,11 @@ const scoreOf: Readonly<Partial<Record<TreesFacts['link'], (base: number) => num
 /** A tree, and the factor of its leaves' values. */
 type CountedTree = { readonly tree: JsonTree; readonly weight: number };
 
-/** `kept`: number of turns up to the best one, of `all`. */
+/** `all`: number of boosting rounds in the file. `kept`: number of rounds up to the best one. */
 type Turns = ReturnType<typeof turnsOf>;
 
 /**
- * The trees of a model up to its best turn, interleaved by output. The file lists them by turn, and a turn may have
+ * The trees of a model up to its best round, interleaved by output. The file lists them by round, and a round may have
  * several trees for each output, as in a random forest. @throws Error if outputs have different numbers of trees
  *
  *     in the file   a a a b b b │ a a a b b b │ …        here   a b a b a b …
@@ -109,7 +109,7 @@ function treeOf({ tree, weight }: CountedTree, more: number): ForeignTree<number
   };
 }
 
-/** Texts of the categories, by column. Files before version 3.1 have only the numbers of categories. */
+/** Texts of the categories, by column. Files before version 3.1 have only category codes. */
 function textsOf(enc: readonly JsonCategories[]): ReadonlyMap<number, readonly string[]> {
   const columns = enc.map(({ offsets, values }) => {
     if (offsets === undefined) return values.map(String);
@@ -144,7 +144,7 @@ export function readXgboost(path: string, text: string): ReadModel {
     const rule = `${path} must be a model that XGBoost has written as JSON`;
     throw new SystemError('ERR_DATA', `${rule}: ${why}`);
   };
-  // In UBJSON a type and a length stand where JSON has the quotation mark of a name.
+  // Detect UBJSON: after `{` it has a type marker, where JSON has a quotation mark.
   if (/^\{[a-zA-Z]/.test(text)) {
     const convert = "Booster(model_file='model.ubj').save_model('model.json')";
     return refuse(`it is UBJSON, which this converts in Python: xgboost.${convert}`);
@@ -180,7 +180,7 @@ export function readXgboost(path: string, text: string): ReadModel {
       outputs,
       best: best === undefined ? undefined : Number(best),
     });
-    // For classes the first prediction is added to the leaves of the first trees, as such models have no offset.
+    // Classifiers have no `offset`, so the base score is added to the leaves of the first trees.
     const first = classes === 0 || (outputs > 1 && others.length === 0) ? [] : [score, ...others];
     values = collectTrees(turns.trees.map((tree, i) => treeOf(tree, first[i] ?? 0)));
   } catch (cause) {

@@ -95,7 +95,7 @@ const steps = { poisson_regression_param: { max_delta_step: '7E-1' } };
 const pairs = { lambda_rank_param: { fix_list_weight: '0', num_pairsample: '1' } };
 const numbers: Objective = { name: 'reg:squarederror', ...plain };
 
-/** XGBoost's objectives, each with the conversion of a score to the first prediction (base_score). */
+/** XGBoost's objectives, each with the function that converts a raw score to `base_score`. */
 const objectives: Readonly<
   Partial<Record<TreesFacts['link'], readonly [Objective, (score: number) => number]>>
 > = {
@@ -119,7 +119,7 @@ function objectiveOf({ link, task, outputs }: Facts): readonly [Objective, (x: n
   return link === 'softmax' ? [{ ...found[0], ...classes }, found[1]] : found;
 }
 
-/** Lists whose numbers XGBoost only reads as floats with an exponent: 1e+0. */
+/** XGBoost reads the numbers in these lists as floats only if they have an exponent, as in 1e+0. */
 const lists = ['base_weights', 'loss_changes', 'split_conditions', 'sum_hessian'];
 
 function textOf(model: JsonModel): string {

@@ -8,7 +8,7 @@ import { percent, periodName } from './reading.ts';
 import { svg } from './svg.ts';
 import type { PageData, PageTopic } from './types.ts';
 
-/** Width of the chart in its own units: on narrow screens it is smaller, so that letters stay readable. */
+/** Chart width in SVG units. It is smaller on narrow screens, so that the text stays readable. */
 const widths = { wide: 640, narrow: 340 };
 const narrowScreen = '(max-width: 40rem)';
 
@@ -19,7 +19,7 @@ export function peakOf({ time }: PageTopic): number {
   return time.reduce((best, value, p) => (value > time[best]! ? p : best), 0);
 }
 
-/** Years below the axis, with room for each. */
+/** The time axis, with labels spaced so that they do not overlap. */
 function yearsOf({ periods: { first, years, documents } }: PageData, width: number) {
   const count = documents.length;
   const place = (p: number) => (p + 0.5) / count;

@@ -1,4 +1,4 @@
-// The page's script: reads the embedded data, draws it, and handles clicks. The hash of the address names the
+// The page's script: reads the embedded data, draws it, and handles clicks. The URL hash names the
 // selected topic, so that back, forward and links work.
 import { byId } from '../../../../base/page/dom.ts';
 import { openDetail } from './detail.ts';
@@ -12,7 +12,7 @@ const hashOf = (place: number) => `#topic-${data.topics[place]!.id}`;
 
 const first = changedMost(data) ?? 0;
 
-/** The topic in the address; by default the one that changed most, or the largest. */
+/** The topic that the URL hash names; by default the one that changed most, or the largest. */
 function addressed(): number {
   const { hash } = location;
   const found = data.topics.findIndex((_, place) => hashOf(place) === hash);

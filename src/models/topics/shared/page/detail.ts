@@ -14,7 +14,7 @@ import {
 } from './reading.ts';
 import type { PageData, PageTopic } from './types.ts';
 
-/** Actions for clicks in a topic. */
+/** Click handlers for the topics and words in the detail view. */
 export type Links = { topic(place: number): void; word(word: string): void };
 
 const wordsShown = 15;
@@ -43,7 +43,7 @@ function wordRow({ word, here, all }: WordBar, most: number, links: Links): HTML
   );
 }
 
-/** Lists the words for slider position 0 … 100: 100 · λ. */
+/** Lists the words for the current λ. The slider's value is 100 · λ. */
 function fillWords(data: PageData, topic: PageTopic, links: Links): void {
   const bars = wordsBy(data, topic, Number((byId('lambda') as HTMLInputElement).value) / 100).slice(
     0,

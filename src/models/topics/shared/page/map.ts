@@ -1,5 +1,6 @@
-// The circles of the map: areas by the sizes of topics, centres by the topics' similarity, then moved apart until
-// they hardly overlap. Lengths are in thousandths of the map's width. The same input gives the same map.
+// Lays out the map's circles. Area shows a topic's size, and position its similarity to others. Circles are then
+// pushed apart until they hardly overlap. Lengths are in thousandths of the map's width.
+// The layout is deterministic.
 import type { Point } from '../similarity.ts';
 import { mapHeight } from './types.ts';
 
@@ -21,7 +22,7 @@ function inside(circle: Moving): void {
   circle.y = clamp(circle.y, circle.radius + margin, mapHeight - circle.radius - margin);
 }
 
-/** Moves two overlapping circles apart, by half of the missing distance. */
+/** Moves two overlapping circles apart, by half of their overlap. */
 function part(a: Moving, b: Moving): void {
   const [dx, dy] = [b.x - a.x, b.y - a.y];
   const distance = Math.hypot(dx, dy);

@@ -1,5 +1,5 @@
-// Overview of all topics: a map of circles, and a list with the largest topic first. The list also serves keyboards
-// and screen readers, for which the map is hidden.
+// Overview of all topics: a map of circles, and a list with the largest topic first. The map is hidden from
+// keyboard and screen reader users, who use the list.
 import { button, byId, h, styled } from '../../../../base/page/dom.ts';
 import { sparkline } from './chart.ts';
 import {
@@ -14,7 +14,7 @@ import {
 import { svg } from './svg.ts';
 import { mapHeight, type PageData, type PageTopic } from './types.ts';
 
-/** Most topics with names beside their circles: more names would cover each other. */
+/** With more topics than this, labels outside the circles are left out: they would overlap. */
 const namedMax = 40;
 
 /** Screen width below which the list is above the topic, as in style.css. */
@@ -22,7 +22,7 @@ export const oneColumn = '(max-width: 60rem)';
 
 export type Overview = { select(topic: number): void };
 
-/** Circles with a word each. */
+/** Draws one circle per topic, labelled with a word. */
 function drawMap(data: PageData, choose: (topic: number) => void): readonly SVGElement[] {
   const circles = data.topics.map((topic, place) => {
     const [x, y, radius] = topic.at;

@@ -35,8 +35,8 @@ export function nameOf(data: PageData, topic: PageTopic): string {
 }
 
 /**
- * Size of letters in circles: largest and smallest height, in thousandths of the map's width, and the ratio of a
- * letter's width to its height.
+ * Font of the circles' labels. `most`, `least`: maximum and minimum size, in thousandths of the map's width.
+ * `width`: a letter's ratio of width to height.
  */
 export const letters = { most: 34, least: 24, width: 0.72 };
 const circleWords = 12;
@@ -44,7 +44,7 @@ const circleWords = 12;
 /** `isBeside`: the name does not fit into the circle. */
 type CircleName = { readonly word: string; readonly size: number; readonly isBeside?: true };
 
-/** The text in a circle: the topic's first word that fits, and the size of its letters. */
+/** A circle's label: the topic's best word that fits, and its font size. */
 export function circleName(data: PageData, topic: PageTopic): CircleName {
   const [, , radius] = topic.at;
   const words = wordsBy(data, topic, usualLambda).map(({ word }) => word);
@@ -55,7 +55,7 @@ export function circleName(data: PageData, topic: PageTopic): CircleName {
   return fits ?? { word: words[0] ?? '', size: letters.least, isBeside: true };
 }
 
-/** The topic whose share differs most between any two thirds of the time; undefined without dates. */
+/** The topic whose mean share varies most across the three thirds of the time span; undefined without dates. */
 export function changedMost({ topics, periods }: PageData): number | undefined {
   const { documents } = periods;
   const third = Math.ceil(documents.length / 3);
@@ -74,7 +74,7 @@ export function changedMost({ topics, periods }: PageData): number | undefined {
 
 export const shareOf = (data: PageData, topic: PageTopic): number => topic.total / data.tokens;
 
-/** Formats a share as `8.1 %`, small shares with another digit. */
+/** Formats a share as `8.1 %`. Shares below 1 % get two decimals. */
 export function percent(share: number): string {
   const value = 100 * share;
   return `${value.toFixed(value >= 0.95 || value === 0 ? 1 : 2)} %`;

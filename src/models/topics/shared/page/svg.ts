@@ -1,4 +1,4 @@
-// Creates elements of SVG that listen to clicks; other pictures are markup.
+// Creates SVG elements as DOM nodes, so that they can have click listeners. Other pictures are built as markup.
 import type { Child } from '../../../../base/page/dom.ts';
 
 export function svg(

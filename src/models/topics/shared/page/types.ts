@@ -1,5 +1,5 @@
-// The embedded data of the page, as JSON: numbers are lists of integers, so that 100 topics stay below 200 kB,
-// without the beginnings of their documents. Topics are in order of their size, and are named by their index.
+// The JSON data embedded in the page. Numbers are stored as lists of integers, which keeps 100 topics below 200 kB
+// (not counting excerpts). Topics are sorted by size, and are referred to by their index in that order.
 export type PageTopic = {
   /** Number of the topic in the model, as `predict` writes it. */
   readonly id: number;
@@ -27,14 +27,14 @@ export type PageData = {
   readonly topicCount: number;
   readonly beta: number;
   /**
-   * For each word its text, n_w, and a pair for each main topic: the topic's index, and the percentage of the word in
-   * the topic.
+   * For each word: its text, n_w, and a pair for each of its main topics. A pair is the topic's index and the
+   * percentage of the word's occurrences that belong to the topic.
    */
   readonly words: readonly (readonly [string, number, ...number[]])[];
   /** For each document its name, its year or 0, and its first characters if known. */
   readonly documents: readonly (readonly [name: string, year: number, excerpt?: string])[];
   readonly topics: readonly PageTopic[];
-  /** First year, years in a period, number of periods (0: no dates), and documents in each. */
+  /** First year, length of a period in years, and the number of documents in each period (empty without dates). */
   readonly periods: {
     readonly first: number;
     readonly years: number;

@@ -16,7 +16,7 @@ import { bySize, documentText, wordText, type Trained } from './trained.ts';
 
 const nearTop = 5;
 const documentsTop = 5;
-/** Most topics among which similar ones are searched: the time grows with the square of their number. */
+/** Maximum number of topics compared for similarity: the cost is quadratic. */
 const comparedMax = 2000;
 
 const lambdaOf = ({ by = 'relevance' }: TopicsAsk): number =>

@@ -26,13 +26,13 @@ const wordsTop = 15;
 const documentsTop = 8;
 const nearTop = 4;
 const nameChars = 90;
-/** Values of λ whose best words the page contains; for values between them the lists are nearly the same. */
+/** The page embeds the top words for these values of λ. Values in between give nearly the same lists. */
 const lambdas = [0, 0.25, 0.5, 0.75, 1];
-/** Number of a word's topics that a search shows, and the least share of the word in such a topic. */
+/** A search shows up to `spreadTop` topics per word, each with at least `spreadLeast` of the word's occurrences. */
 const spreadTop = 3;
 const spreadLeast = 0.1;
 
-/** Numbers keys in the order of their first use. */
+/** Assigns consecutive indices to keys, in order of first use. */
 function places() {
   const known = new Map<number, number>();
   const place = (key: number): number => {
@@ -118,7 +118,7 @@ async function timesOf(memory: Memory, source: PageSource, order: readonly numbe
 
 export type PageContent = {
   readonly page: PageData;
-  /** Numbers of the documents on the page, in their order there. */
+  /** Corpus indices of the page's documents, in page order. */
   readonly shown: readonly number[];
 };
 

@@ -23,15 +23,15 @@ export type Periods = {
 
 /** Possible lengths of a period, in years: a day, a month, a quarter, a year and more. */
 const lengths = [1 / yearDays, 1 / 12, 1 / 4, ...[1, 2, 5, 10, 20, 25, 50, 100, 200, 500, 1000]];
-/** Most periods of a chart. */
+/** Default maximum number of periods in a chart. */
 const periodsMax = 60;
-/** Most periods: if dates would need more, they are taken for wrong, and ignored. */
+/** Dates that span more periods than this are assumed to be wrong, and are ignored. */
 const countMax = 10_000;
 
 /** Rounds to whole days: dates are f32, and may lie slightly before their day. */
 const dayOf = (year: number) => Math.round(year * yearDays);
 
-/** The shortest usual period for which all dates fit into at most `most` periods; undefined without dates. */
+/** Picks the shortest of `lengths` that covers all dates in at most `most` periods; undefined without dates. */
 export function periodsOf(dates: ArrayLike<number>, most = periodsMax): Periods | undefined {
   const known = Array.from(dates).filter((date) => Number.isFinite(date));
   if (known.length === 0) return undefined;

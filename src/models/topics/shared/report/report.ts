@@ -15,7 +15,7 @@ import type { Memory } from '../placed.ts';
 import { leastOf, relevanceLambda, topWords, type Ranked } from '../words.ts';
 import { bySize, datesOf, documentText, wordText, type Trained } from './trained.ts';
 
-/** Widest sparkline: a wider one would leave no room for words. */
+/** Maximum width of a sparkline: a wider one would leave no room for words. */
 const sparklineMax = 30;
 
 /** Options for the page, which all topic models share. */
@@ -34,12 +34,12 @@ export function pageOf({
   return file === undefined ? undefined : { file, title };
 }
 
-/** Size of the table: number of topics, and number of words for each, which are ranked with λ. */
+/** The table lists `show` topics with `words` words each, ranked by relevance with λ = `lambda`. */
 export type Rows = { readonly show: number; readonly words: number; readonly lambda: number };
 
 const usualRows: Rows = { show: 20, words: 12, lambda: relevanceLambda };
 
-/** Returns the best words of a topic, given its place in the table. */
+/** Returns the best words of a topic, given its row in the table. */
 type WordsOf = (place: number) => readonly number[];
 
 const shownOf = (trained: Trained, { show }: Rows) => bySize(trained).slice(0, show);
@@ -51,7 +51,7 @@ function rankWords(memory: Memory, trained: Trained, ask: Rows): Promise<Ranked>
   return topWords(memory, placed, { top, lambda, least, chosen: shownOf(trained, ask) });
 }
 
-/** Ranks words on several hosts: each host ranks its own, and the best of all are taken. */
+/** Ranks words on several hosts: each host ranks its own words, and the lists are merged. */
 async function rankTogether({ host, world }: Session, trained: Trained): Promise<WordsOf> {
   const ranked = await rankWords(host, trained, usualRows);
   const own = shownOf(trained, usualRows).map((_, place) =>
@@ -96,7 +96,7 @@ export async function topicRows(
   return { rows, years: [first, first + (count - 1) * years] };
 }
 
-/** Adds the first characters of the page's documents, if they have texts. */
+/** Adds an excerpt to each of the page's documents whose text is available. */
 async function quote(session: Session, { page, shown }: PageContent): Promise<PageData> {
   const excerpts = await session.excerpts?.(shown).catch((error: unknown) => {
     session.warn(`the page has no texts of documents: ${toFault(error).message}`);

@@ -30,7 +30,7 @@ export function sparkline(values: readonly number[]): string {
     .join('');
 }
 
-/** Words, separated by blanks, that fit into `room` characters. */
+/** Joins as many words as fit into `room` characters, and at least one. */
 function fitting(words: readonly string[], room: number): string {
   let text = '';
   for (const word of words) {
