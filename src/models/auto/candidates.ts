@@ -20,7 +20,7 @@ export type Candidate = {
 
 /**
  * True for rows of word counts, and for other rows of many numbers that are mostly 0: linear models suit them better
- * than trees, and train faster. Categories are mostly 0, too, but do not count.
+ * than trees, and train faster. One-hot categories are sparse too, but do not count as text.
  */
 function areTexts({ storage, columns, schema }: Samples): boolean {
   if (storage !== 'csr' || columns <= 2000) return false;
@@ -30,7 +30,7 @@ function areTexts({ storage, columns, schema }: Samples): boolean {
   return ofWords.length === 0 || 2 * ofWords.reduce((a, b) => a + b) > columns;
 }
 
-/** Most cells that nearest neighbours may compare, rows² · columns: a few seconds. */
+/** Nearest neighbours are tried only if rows² · columns is at most this, which takes a few seconds. */
 const comparisonsMax = 5e10;
 
 const scaled = (data: Samples, options: ModelOptions = {}): ModelOptions => ({
@@ -59,7 +59,7 @@ function linearOf(data: Samples): Candidate[] {
   ];
 }
 
-/** `given`: options for all models that predict both classes and numbers. */
+/** `given`: options passed to the candidates that support both classification and regression. */
 export function candidatesFor(data: Samples, given: ModelOptions = {}): readonly Candidate[] {
   const trees = [randomForest, boosting].map((model): Candidate => ({ model, options: given }));
   const alike = data.rows ** 2 * data.columns <= comparisonsMax;
@@ -73,7 +73,7 @@ export function candidatesFor(data: Samples, given: ModelOptions = {}): readonly
   ];
 }
 
-/** The options for a training on so many rows: there cannot be more folds than rows. */
+/** The candidate's options with every fold count capped at `rows`. */
 export const optionsFor = ({ options }: Candidate, rows: number): ModelOptions =>
   Object.fromEntries(
     Object.entries(options).map(([name, value]) => {
@@ -82,7 +82,7 @@ export const optionsFor = ({ options }: Candidate, rows: number): ModelOptions =
     }),
   );
 
-/** `logistic --lambda 0.01 --standardize` */
+/** The candidate as a command line, such as `logistic --lambda 0.01 --standardize`. */
 export function nameOf({ model, options }: Candidate): string {
   const words = Object.entries(options).map(([name, value]) => {
     if (typeof value === 'boolean') return `--${value ? '' : 'no-'}${name}`;

@@ -4,11 +4,10 @@
 //   round 2  the better half is scored on the next fold, and so on, while there is time
 //   end      the job continues with the best candidate, as if the user had asked for it
 //
-// A candidate is skipped if its next training would exceed the budget, of which a part is reserved for the last
-// training. The time of a training is known from the previous fold. For large data it is first estimated by trials on
-// samples of the rows, which also decide the order of the candidates. So the budget limits the number of trials, and
-// the rows of the last training if there are too many. If the budget suffices for everything, the same seed gives the
-// same model.
+// Part of the time budget is reserved for the final training. A candidate is skipped if its next training would exceed
+// the rest. Its training time is known from the previous fold. For large data, trials on samples of the rows give the
+// first estimate, and also order the candidates. The budget thus limits the number of trials and, for large data, the
+// rows of the final training. If the budget suffices for everything, the same seed gives the same model.
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { metricText } from '../../base/format.ts';
@@ -57,26 +56,24 @@ const table = {
   by: byData(choice('metric that decides', metricNames), 'log-loss; for numbers rmse'),
 };
 
-/** `data`: the rows as auto reads them; `rowsFor`: the rows as a model reads them: trees take categories as they are. */
+/** `data`: the rows as auto reads them. `rowsFor`: the same rows encoded for a model (trees take raw categories). */
 export type ChoiceRequest = TrainRequest<Samples> & {
   rowsFor(model: Model<Samples>): Promise<Samples>;
 };
 
-/** The model that suits the data best, with its options. `data`: the rows for its training, not all if time is short. */
+/** The best model and its options. `data`: its training rows, a subset if time is short. */
 export type Choice = Candidate & {
   readonly data: Samples;
   /** Mean metrics on the held-out rows of its trials. */
   readonly metrics: Metrics;
 };
 
-/**
- * Rows in the sample for trials. Data with fewer than 2 · `sampleRows` rows and `wholeCells` cells is compared whole.
- */
+/** Sample size of trials, in rows. Data under both 2 · `sampleRows` rows and `wholeCells` cells skips the trials. */
 const sampleRows = 5000;
 const wholeCells = 1_000_000;
-/** Cells of the first trial of a candidate. */
+/** Maximum size of a candidate's first trial, in cells (rows × columns). */
 const firstCells = 200_000;
-/** Share of the budget for the last training, even if trials have used it up. */
+/** Share of the budget that the final training always gets, even if the trials ran over. */
 const lastShare = 0.25;
 
 /** A candidate and its results. */
@@ -88,7 +85,7 @@ type Entry = {
   readonly tested: number[];
   /** Estimated seconds of a training on all rows. */
   seconds: number;
-  /** The candidate's score on a sample of the rows, and all metrics there. */
+  /** The candidate's score on a sample of the rows. `trial` holds all metrics of that sample. */
   promise: number;
   trial?: Metrics;
 };
@@ -96,7 +93,7 @@ type Entry = {
 type Search = {
   readonly session: Session;
   readonly request: ChoiceRequest;
-  /** The metric that decides, and its name in messages. */
+  /** The metric that ranks the candidates, and its name in messages. */
   readonly by: string;
   readonly named: string;
   /** Seconds of the budget that are left. */
@@ -204,8 +201,8 @@ async function compare(search: Search, entries: readonly Entry[], splits: readon
 }
 
 /**
- * The best candidate on the folds. Without time for folds: the best on the sample, preferably a candidate that can
- * train in time.
+ * The best candidate on the folds. If there was no time for folds, the best on the sample is taken, preferring
+ * candidates that can train in the remaining time.
  */
 function chosenOf(entries: readonly Entry[], { by, left }: Search): Entry {
   const best = bestOf(entries, by);
@@ -218,7 +215,7 @@ function chosenOf(entries: readonly Entry[], { by, left }: Search): Entry {
   return first;
 }
 
-/** The rows of the last training: all, or as many as there is time for. */
+/** The rows for the final training: all, or as many as the time allows. */
 function rowsInTime(
   { session, say }: Search,
   data: Samples,
@@ -291,7 +288,7 @@ async function choose(session: Session, request: ChoiceRequest): Promise<Choice>
   };
 }
 
-/** auto as a model without training of its own: the job trains the candidate that `choose` returns. */
+/** The type of auto. It has no `train`: the job trains the candidate that `choose` returns. */
 export type Chooser = Omit<Defined<Samples, typeof table>, 'train' | 'evaluate' | 'predict'> & {
   /** @throws ERR_CONFIG for several hosts or columns */
   choose(session: Session, request: ChoiceRequest): Promise<Choice>;

@@ -1,10 +1,10 @@
-// Conclusions from trials on a sample of the rows: the training time on all rows, and the order of candidates.
+// Uses trials on a sample of the rows to estimate the training time on all rows, and to order the candidates.
 
 export type Trial = { readonly rows: number; readonly seconds: number };
 
 /**
- * Estimated seconds of a training on all rows. Some time does not depend on the number of rows, such as that between
- * the turns of boosting; it follows from the difference between trials on two samples.
+ * Estimated training time on all rows, in seconds. Extrapolates linearly from trials of two sizes, because part of the
+ * time is fixed overhead, such as the time between boosting rounds.
  */
 export function secondsFor(rows: number, few: Trial, many: Trial): number {
   const perRow = Math.max(0, (many.seconds - few.seconds) / (many.rows - few.rows));
@@ -16,8 +16,8 @@ export function secondsFor(rows: number, few: Trial, many: Trial): number {
 export type Promising = { readonly promise: number; readonly seconds: number };
 
 /**
- * Candidates that can be evaluated and trained once more in the remaining seconds, the most promising first; the
- * others follow, the quickest first.
+ * Orders the candidates. Candidates that can train twice in the `left` seconds (one fold and the final training) come
+ * first, by score. The others follow, quickest first.
  */
 export function inOrder<T extends Promising>(entries: readonly T[], left: number): readonly T[] {
   const isShort = ({ seconds }: T) => 2 * seconds <= left;

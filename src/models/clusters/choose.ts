@@ -4,14 +4,14 @@
 //   ((T − W_k) / (k − 1)) / (W_k / (n − k))        W_k: the inertia of k clusters, T: the inertia of a single cluster
 //
 // This is the variance between clusters divided by the variance within them, each divided by its degrees of freedom.
-// First a few numbers far apart are tried, then those around the best one.
+// The search tries a coarse grid first, then every number around the best grid point.
 import type { Tried } from '../contract/options.ts';
 
 /** Largest number of clusters that is tried. */
 export const clustersMax = 30;
 const first = [2, 3, 4, 5, 6, 8, 10, 13, 17, 22, clustersMax];
 
-/** `inertiaOf` trains with a number of clusters; undefined if the training was asked to end. */
+/** `inertiaOf` trains with that many clusters and returns the inertia, or undefined if training was asked to end. */
 export async function chooseClusters(
   rows: number,
   inertiaOf: (clusters: number) => Promise<number | undefined>,

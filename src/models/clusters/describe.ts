@@ -30,7 +30,7 @@ function meanOf(centres: readonly Float32Array[], sizes: ArrayLike<number> | und
   );
 }
 
-/** The fields with the largest values of `of`, in their original order. */
+/** The `columnsMax` fields that score highest by the callback `of`, in their original order. */
 function mostOf(fields: readonly Field[], of: (field: Field) => number): readonly Field[] {
   if (fields.length <= columnsMax) return fields;
   const sizes = new Map(fields.map((field) => [field, of(field)]));
@@ -39,7 +39,7 @@ function mostOf(fields: readonly Field[], of: (field: Field) => number): readonl
   return fields.filter((field) => kept.has(field));
 }
 
-/** Most columns of each centre: those by which clusters differ most. */
+/** Maximum number of columns shown per centre. The columns in which clusters differ most are kept. */
 const columnsMax = 100;
 
 /** `sizes`: number of rows of each cluster, or their weight; `most`: number of clusters to describe. */

@@ -2,11 +2,11 @@
 //
 //   objective   `formula` below, the inertia
 //
-// Passes of Lloyd (1982), or with --batch-size of Sculley (2010): centres move after that many rows, to the means of
-// all their rows so far. The first centres (seeds) are rows, drawn by their squared distances to earlier seeds: one
-// row at a time (k-means++, Arthur 2007), or many at a time (k-means‖, Bahmani 2012), from which k-means++ selects. A
-// warm start begins with the model's centres, and --centers with centres from a file; both need no seeds and no
-// restarts.
+// The solver is Lloyd's algorithm (1982). With --batch-size it is mini-batch k-means (Sculley 2010): after each batch,
+// each centre moves to the mean of all its rows so far. The initial centres (seeds) are rows, drawn in proportion to
+// their squared distance from earlier seeds. k-means++ (Arthur 2007) draws one row at a time. k-means‖ (Bahmani 2012)
+// draws many at a time, and k-means++ then selects among them. A warm start begins with the model's centres, and
+// --centers with centres from a file. Neither needs seeds or restarts.
 import { SystemError } from '../../base/errors.ts';
 import { partitionsFor } from '../../base/world.ts';
 import type { Samples } from '../../data/dataset.ts';
@@ -45,7 +45,7 @@ import { unauditedLockStep } from '../contract/unused.ts';
 import { weighing, weightsInMemory, weightsOption } from '../contract/weighing.ts';
 
 const usualLimits = { passes: 300, tolerance: 1e-5 };
-/** Data with at least this number of columns that count words gets more runs by default. */
+/** Word counts with at least `wordsMin` columns get `textRestarts` runs by default. */
 const [wordsMin, textRestarts] = [1000, 5];
 
 const options = {
@@ -65,7 +65,7 @@ const options = {
   ...weightsOption,
 };
 
-/** Default number of runs: for texts, a single run often ends with topics that are cut in two. */
+/** Default number of runs: for texts, a single run often ends with a topic split into two clusters. */
 const restartsFor = (data: Samples) =>
   data.columns >= wordsMin && isOfOneScale(data) ? textRestarts : 1;
 
@@ -105,7 +105,7 @@ async function readCentres(session: Session, { columns }: Samples, path: string)
   return { clusters: rows.rows, centres: at };
 }
 
-/** The first centres, or their number if they are drawn. */
+/** The number of clusters, and the address of the initial centres (0 if they are to be drawn). */
 async function begin(session: Session, { data, from, options: given }: Request) {
   const { clusters, centers } = given;
   if (centers !== undefined) return readCentres(session, data, centers);
@@ -214,7 +214,7 @@ export const kmeans = defineModel({
       for (const cluster of best) counts[cluster]! += 1;
       return counts;
     };
-    // Models of earlier versions lack the clusters' sizes. These are numbers of rows, or their weights.
+    // Cluster sizes are row counts or sums of row weights. Models saved by older versions lack them.
     const known = trained.facts['sizes'] as readonly number[] | undefined;
     const areRows = data !== undefined || trained.facts['areWeights'] !== true;
     const sizes = data === undefined ? known : await count(data);

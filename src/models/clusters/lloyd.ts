@@ -1,7 +1,7 @@
-// The program of k-means: passes over the rows, after each of which the centres move to the means of their rows.
+// The program of k-means: after each pass over the rows, the centres move to the means of their rows.
 //
 //   a pass         finds the nearest centre of each row, and sums up the rows of each centre
-//   the schedule   centres ← means. If they hardly move any more, the next run begins with other seeds
+//   the schedule   centres ← means. On convergence, the next restart begins with new seeds
 import { resumePrng, type PrngState } from '../../base/prng.ts';
 import type { Samples } from '../../data/dataset.ts';
 import { align } from '../../memory/address.ts';
@@ -21,14 +21,17 @@ export type LloydOptions = {
   readonly batchSize: number;
   readonly passes: number;
   readonly tolerance: number;
-  /** Places of the columns' factors and means, and of the first centres; 0: first centres are drawn. */
+  /** Addresses of the column scales, the column means and the initial centres (0 if they are to be drawn). */
   readonly places: readonly [scales: number, means: number, centres: number];
 };
 
 /** Bytes of an array with a number for each centre. */
 const padded = (centres: number) => align(centres * 4, 16);
 
-/** `each`: rows drawn at once, `drawn`: in total. `cells`: inertia, and each centre's sum and number of rows. */
+/**
+ * `each`: rows drawn per seeding round. `drawn`: rows drawn in total. `cells`: length of the sums of a pass, which hold
+ * the inertia, then each centre's sum and row count.
+ */
 type Shape = {
   readonly columns: number;
   readonly rows: number;
@@ -38,7 +41,7 @@ type Shape = {
   readonly cells: number;
 };
 
-/** A pass that assigns rows to centres: to all of them, or only to new ones, with numbers from `first` on. */
+/** A pass that assigns rows to centres. If `first` is set, it tests only the new centres, numbered from `first`. */
 type Visit = {
   readonly centres: number;
   readonly first?: number;
@@ -161,8 +164,8 @@ function openCentres(ctx: Ctx, rows: AllRows<Maps>, shape: Shape) {
   return {
     parts,
     /**
-     * Computes the norms of rows for a new run. `shuffles`: brings the rows into a random order, as the parts of
-     * sorted rows would contain few clusters each.
+     * Computes the row norms for a new run. `shuffles`: also shuffles the rows, because each mini-batch of sorted
+     * rows would contain only a few clusters.
      */
     measure: (shuffles: boolean) => rows.map('norms', 1, shuffles),
     *begin(random: PrngState): Stepping<Call, void, Run> {
@@ -172,7 +175,7 @@ function openCentres(ctx: Ctx, rows: AllRows<Maps>, shape: Shape) {
       arena.wipe(counted, cells * 8);
       return { pass: 1, inertia: Infinity, fall: 1, random: prng.state() };
     },
-    /** A pass over all rows. Several parts: centres move after each part. A single part: new centres go to `next`. */
+    /** One pass over all rows. With mini-batches the centres move after each; otherwise the new ones go to `next`. */
     *improve(moved: number) {
       let [inertia, sums] = [0, 0];
       for (let part = 0; part < parts; part++) {
@@ -185,12 +188,12 @@ function openCentres(ctx: Ctx, rows: AllRows<Maps>, shape: Shape) {
       }
       return { inertia, sums };
     },
-    /** Computes the inertia after passes in parts, during which the centres have moved. */
+    /** Recomputes the inertia after a mini-batch pass, because the centres moved during that pass. */
     *value() {
       const sums = yield* assign(centres, { centres: clusters });
       return { inertia: step(sums), sums };
     },
-    /** Replaces the centres by those in `next`; returns the largest distance that a centre has moved. */
+    /** Copies `next` to the centres. Returns the largest distance that a centre moved (Infinity for mini-batches). */
     move(): number {
       copy(next, centres);
       return parts === 1 ? arena.f32[next / 4 + clusters * columns]! : Infinity;
@@ -204,7 +207,7 @@ function openCentres(ctx: Ctx, rows: AllRows<Maps>, shape: Shape) {
   };
 }
 
-/** Carries out all runs, each until its centres hardly move. */
+/** Runs all restarts, each until it converges. */
 function* settle(
   ctx: Ctx,
   { columns, clusters, cells }: Shape,
@@ -212,7 +215,7 @@ function* settle(
 ): Stepping<Call, void, State> {
   const { passes, tolerance, restarts, batchSize, places } = ctx.options;
   const random = ctx.prng.state();
-  // Bounds from the previous pass save most distances. A resumed run has no bounds, and computes all distances again.
+  // Bounds from the previous pass skip most distance computations. A resumed run has no bounds and computes them all.
   let moved = Infinity;
   yield* centres.measure(batchSize > 0);
   return yield* walkPasses<LloydOptions, Call, void, State>(ctx, {

@@ -1,4 +1,4 @@
-// First centres: rows are drawn with a probability proportional to their squared distance from earlier ones; then
+// Initial centres: rows are drawn with a probability proportional to their squared distance from earlier ones; then
 // k-means++ selects the centres among them.
 import { drawIndex, type Prng } from '../../base/prng.ts';
 import type { Context } from '../../program/program.ts';
@@ -13,7 +13,7 @@ type Drawing = {
   /** Number of rows that are drawn at once, and in total. */
   readonly each: number;
   readonly drawn: number;
-  /** Copies `count` centres from one index to another. */
+  /** Copies `count` centres from one address to another. */
   copy(from: number, to: number, count: number): void;
   /** Updates the nearest centre of each row after centres were added. */
   assign(
@@ -40,7 +40,7 @@ export function* drawSeeds(
     yield* rows.draw(each, { weights: 'near', buffer: 'drawn', to: first * columns * 4 });
     yield* assign(seeds + first * columns * 4, { centres: each, first });
   }
-  // Each drawn row counts with the number of rows that are nearest to it.
+  // Each drawn row is weighted by the number of rows that are nearest to it.
   const counts = yield* rows.map('count', drawn);
   const members = arena.f64.slice(counts / 8, counts / 8 + drawn);
   const [distances, work] = [entries + drawn * 16, entries + drawn * 24];

@@ -1,5 +1,5 @@
-// Checks for a warm start: the first model must be of the same kind, and trained on data with the same columns and
-// classes, or with common words, users and items. The header of each model describes its warm start.
+// Checks for a warm start. The initial model must be of the same kind. Its training data must have the same columns and
+// classes as the new data, or share some words, users and items with it. Each model's header describes its warm start.
 import { SystemError } from '../../base/errors.ts';
 import type { Corpus, Dataset, Ratings, Samples } from '../../data/dataset.ts';
 import type { Arena } from '../../memory/arena.ts';
@@ -10,7 +10,7 @@ function refuse(difference: string, remedy: string): never {
   throw new SystemError('ERR_CONFIG', `warm start: ${difference}\n${remedy}`);
 }
 
-/** Checks before the data is read. @throws ERR_CONFIG */
+/** The checks that can run before the data is read. @throws ERR_CONFIG */
 export function checkBeginning(
   { name, startsAnew }: Pick<Model<never>, 'name' | 'startsAnew'>,
   options: ModelOptions,
@@ -79,13 +79,13 @@ function compareSamples(from: TrainedModel, data: Samples): void {
   checkClasses(from, data.classes);
 }
 
-/** For each name in `found` its index in `known`; −1 if `known` lacks it. */
+/** Maps each name in `found` to its index in `known`, or to −1. */
 function placesIn(known: readonly string[], found: readonly string[]): Int32Array {
   const places = new Map(known.map((name, place) => [name, place]));
   return Int32Array.from(found, (name) => places.get(name) ?? -1);
 }
 
-/** The model's index of each of `count` numbers from `base` on; −1 for numbers outside of the model's range, `own`. */
+/** Maps the ids `base` … `base + count − 1` to indices in the model, or to −1 outside the model's id range `own`. */
 function shifted(count: number, base: number, own: { size: number; base: number }): Int32Array {
   return Int32Array.from({ length: count }, (_, i) => {
     const place = i + base - own.base;
@@ -93,7 +93,7 @@ function shifted(count: number, base: number, own: { size: number; base: number 
   });
 }
 
-/** For each word of the data its number in the model, −1 for a new one. */
+/** Maps each word of the data to its index in the model, or to −1 if it is new. */
 export function knownWords({ facts }: TrainedModel, data: Corpus): Int32Array {
   const known = facts as Pick<Corpus, 'vocabulary' | 'words' | 'base'>;
   if (known.vocabulary.length > 0 && data.vocabulary.length > 0) {
@@ -106,12 +106,12 @@ export function knownWords({ facts }: TrainedModel, data: Corpus): Int32Array {
 export const tensorAt = ({ tensors }: TrainedModel, name: string): number =>
   tensors.find((tensor) => tensor.name === name)?.at ?? 0;
 
-/** Places of the first f32 weights; intercept 0: the model has none. */
+/** Addresses of the initial f32 weights and intercept. `intercept` is 0 if the model has no intercept. */
 export type FirstWeights = { readonly weights: number; readonly intercept: number };
 
 type Side = 'user' | 'item';
 
-/** For each user or item of the data its row in the model, −1 for a new one. */
+/** Maps each user or item of the data to its row in the model, or to −1 if it is new. */
 export function knownIds(
   arena: Arena,
   { facts, tensors }: TrainedModel,
@@ -137,7 +137,7 @@ export function knownIds(
   return placesIn(listed(known, size, ownBase), listed(ids, count, base));
 }
 
-/** @throws ERR_CONFIG with the difference between the model's training data and this data */
+/** @throws ERR_CONFIG if this data does not match the model's training data; the message names the difference */
 export function checkSameData(arena: Arena, from: TrainedModel, data: Dataset): void {
   if (data.kind === 'samples' && data.targets !== undefined) {
     refuse('the model predicts one column, this training several', 'name one with --label');

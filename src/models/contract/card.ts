@@ -1,13 +1,12 @@
-// model.json, the card of a saved model: its facts and its training. A checksum covers all of it, as `modelHash`
-// covers the weights; cards of earlier versions have none.
+// model.json, the card of a saved model: its facts and how it was trained. A checksum covers the whole card, and
+// `modelHash` covers the weights. Cards saved by older versions have no checksum.
 import { createHash } from 'node:crypto';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 
 /**
- * Version of the card's form: 1, which all versions of the library read; 2 for models of several targets and for
- * neighbours stored as lists of entries; 3 for models in parts. Older versions of the library refuse the forms that
- * they do not know.
+ * Format version of the card. 1: readable by every version of the library. 2: models with several targets, and
+ * neighbours stored as lists of entries. 3: models split into parts. The library refuses formats that it does not know.
  */
 const versionOf = ({ facts, parts }: Pick<ModelCard, 'facts' | 'parts'>) =>
   parts !== undefined ? 3 : 'targets' in facts || 'entries' in facts ? 2 : 1;
@@ -28,7 +27,7 @@ export type ModelCard = {
   readonly parts?: readonly Part[];
 };
 
-/** Hash of the content without its formatting: line ends and blanks between values may change when a card is copied. */
+/** Hashes the content, not its formatting: line endings and whitespace may change when a card is copied. */
 function checksumOf(card: object): string {
   return createHash('sha256').update(JSON.stringify(card)).digest('hex');
 }
@@ -42,15 +41,15 @@ const isObject = (value: unknown): value is object => typeof value === 'object' 
 
 const parsed = (text: string): unknown => attempt(() => JSON.parse(text) as unknown);
 
-/** True if a model.json belongs to another program. A damaged one of Perpetuum does not count. */
+/** True if a model.json belongs to another program. False for invalid JSON, which may be a damaged card. */
 export function isForeign(text: string): boolean {
   const card = parsed(text);
   return isObject(card) && !('modelHash' in card && 'facts' in card);
 }
 
 /**
- * `sealed`: the card has a correct checksum, so its content is unchanged. @throws ERR_CHECKPOINT if the text is no
- * complete card of a known format
+ * `sealed`: the card has a correct checksum, so its content is unchanged.
+ * @throws ERR_CHECKPOINT if the text is not a complete card of a known format
  */
 export function parseCard(
   path: string,

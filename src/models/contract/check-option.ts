@@ -59,7 +59,7 @@ function brokenRule(option: OptionSpec, value: unknown): string | undefined {
   }
 }
 
-/** Checks the options that `specs` know. @throws ERR_CONFIG for the first option of a program that violates its rule */
+/** Checks the options listed in `specs`, and ignores others. @throws ERR_CONFIG for the first invalid value */
 export function checkOptions(specs: readonly OptionSpec[], given: object): void {
   for (const [name, value] of Object.entries(given as Partial<ModelOptions>)) {
     const spec = specs.find((option) => option.name === name);

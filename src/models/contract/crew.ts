@@ -1,4 +1,4 @@
-// Exchange of a tensor's rows between hosts, to save a model together or when every host needs the whole model.
+// Exchanges a tensor's rows between hosts: for saving a model, or when every host needs the whole model.
 import type { Range } from '../../base/ranges.ts';
 import { alone } from '../../base/together.ts';
 import { bytesOf, sizeOf } from '../../data/tensors.ts';
@@ -6,7 +6,7 @@ import type { Session, Tensor, TrainedModel } from './model.ts';
 import { withCrew } from './weights.ts';
 import { isShared, joined, rowsHere, windowsOf, type Crew, type Rows } from './windows.ts';
 
-/** Rows as a message: the number of the first row, the length of the list or −1, the list, the bytes. */
+/** Encodes rows as a message: index of the first row, length of `list` (−1 if absent), `list`, `bytes`. */
 function packed({ first, list, bytes }: Rows): Uint8Array {
   const end = 8 + (list?.byteLength ?? 0);
   const message = new Uint8Array(end + bytes.length);
@@ -26,7 +26,7 @@ function unpacked(message: Uint8Array): Rows {
   return { first, list, bytes: message.subarray(end) };
 }
 
-/** The bytes of some rows on host `to`, and none on the others. They may be the tensor's own memory. */
+/** Gathers a range of rows on host `to`; other hosts get an empty array. The result may alias the tensor's memory. */
 export async function collectRows(
   { arena, rank, talk }: Crew,
   tensor: Tensor,
@@ -37,7 +37,7 @@ export async function collectRows(
   const isSent = isShared(tensor) && talk !== alone;
   const all = isSent ? await talk.gather(packed(here), to) : undefined;
   if (rank !== to) return new Uint8Array(0);
-  // Rows that are laid out lie in memory that the next range overwrites.
+  // Rows produced by `lay` must be copied: the next range overwrites their buffer.
   const isWhole = here.bytes.length === (last - first) * sizeOf(tensor).rowBytes;
   if (!isSent && tensor.lay === undefined && isWhole) return here.bytes;
   return joined(all?.map(unpacked) ?? [here], tensor, { first, last });
@@ -54,7 +54,7 @@ async function copyToAll({ arena, talk }: Crew, from: Tensor): Promise<Tensor> {
   return { ...tensor, at };
 }
 
-/** A model with all rows of the tensors that `isRead` names on every host. All hosts call it. */
+/** Gives every host a full copy of the tensors that `isRead` selects. All hosts must call it. */
 export const onAllHosts = (
   { host, world }: Session,
   trained: TrainedModel,

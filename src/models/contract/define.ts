@@ -1,6 +1,6 @@
-// Makes a model from its parts. Its table of options defines those of the command line and their types in training;
-// the content of a saved model is stated once, for saving and for checking; evaluation on test data and accounting
-// of runs are the same for all models.
+// Builds a model from its parts. The table of options defines both the command-line options and their types in `train`.
+// The content of a saved model is declared once, for saving and for checking. Evaluation on test data and the
+// statistics of a run are the same for all models.
 import type { Dataset, Samples } from '../../data/dataset.ts';
 import type { RunResult } from '../../supervisor/host.ts';
 import { checkBeginning, checkSameData } from './begin.ts';
@@ -35,21 +35,21 @@ type OfRun = 'clocks' | 'stalenessHistogram' | 'policy' | 'workers';
 type Found = Pick<TrainOutcome, 'passes'> &
   Partial<Omit<TrainOutcome, 'trained' | 'objective' | 'metrics' | 'topics' | OfRun>> & {
     readonly run: RunResult;
-    /** Facts that predictions need besides tensors; facts about the columns of samples are added here. */
+    /** Facts that predictions need besides tensors. `defineModel` adds the facts about the columns of samples. */
     readonly facts: Readonly<Record<string, unknown>>;
-    /** Places of the tensors that `state` names; or tensors with their shapes. */
+    /** Either the addresses of the tensors that `state` declares, by name, or complete tensors with shapes. */
     readonly tensors: Readonly<Record<string, number>> | readonly Tensor[];
   };
 
 /** Metrics that are computed during the training. */
 type Known = Judgement & { readonly judge?: undefined };
-/** Metrics that take long: `judge` computes them after the model was offered for saving. */
+/** Slow metrics: `judge` computes them after the model has been handed over for saving. */
 type Later = { judge(): Judgement | Promise<Judgement> };
 
 /** Result of a training. */
 export type Learnt = Found & (Known | Later);
 
-/** Trains on samples. Functions that add an option to a model wrap such a function. */
+/** A training function for samples. Wrappers such as `weighing` take one and add an option to it. */
 export type Train<Values> = (
   session: Session,
   request: TrainRequest<Samples, Values>,
@@ -58,7 +58,7 @@ export type Train<Values> = (
 type CutBy<Data, Options> = (data: Data, options: Options, hosts: number) => number | undefined;
 
 type KeepsAll<Options> = {
-  /** True if the model keeps more than a row of weights for a column. */
+  /** True if the model stores more per column than one row of weights, so that no column may be dropped. */
   keepsAll?(options: Options): boolean;
 };
 
@@ -83,15 +83,14 @@ type Parts<Kind extends Dataset['kind'], O extends OptionTable, Data extends Dat
   /** `train` learns several targets together; otherwise each target gets a model of its own. */
   readonly together?: boolean;
   /**
-   * For models with weights for each column, which are 0 for columns that no row has: how the model counts the
-   * weights of rows. Training then sees only the columns that occur, and the statistics of all columns are saved with
-   * the model.
+   * Set by models with weights per column, where an all-zero column gets weight 0. Training then sees only the columns
+   * that occur, and the statistics of all columns are saved with the model. The value says how row weights are applied.
    */
   readonly perColumn?: Weighed & KeepsAll<ValuesOf<O>>;
-  /** States the facts and tensors of a saved model, with their rules. */
+  /** Declares the facts and tensors of a saved model, with their rules. */
   state(stored: Stored): void;
   train(session: Session, request: TrainRequest<Data, ValuesOf<O>>): Promise<Learnt>;
-  /** Evaluation of test data after training, if not by `evaluate`; false: `train` evaluates the test data itself. */
+  /** Replaces `evaluate` for the test data after training. `false` means that `train` evaluates it itself. */
   readonly test?: Model<Data>['evaluate'] | false;
   readonly cutBy?: CutBy<Data, ValuesOf<O>>;
   mustNotSpill?(options: ValuesOf<O>): string | undefined;
@@ -127,7 +126,7 @@ function reportOf({ clocks, stalenessHistogram, plan }: RunResult): Pick<TrainOu
   return { clocks, stalenessHistogram, policy: plan.policy, workers: plan.workers };
 }
 
-/** Options without effect, by their names on the command line. */
+/** Renames the keys of `unused` to the options' command-line names. */
 function typed(unused: Readonly<Record<string, string | false | undefined>>): Unused<string> {
   const all = Object.entries(unused);
   return Object.fromEntries(all.map(([name, why]) => [onCommandLine(name), why as string | false]));
@@ -137,7 +136,7 @@ const hasTargets = (data: Dataset) => data.kind === 'samples' && data.targets !=
 
 const isList = (tensors: Learnt['tensors']): tensors is readonly Tensor[] => Array.isArray(tensors);
 
-/** The functions that decide where data lies, in memory or in a file and in which partitions, for options as the command line has them. */
+/** Adapts the rules for spilling, memory need and partitioning so that they accept command-line options. */
 function memoryRulesOf<Data extends Dataset, O extends OptionTable>(
   table: O,
   {
@@ -174,7 +173,7 @@ function checkFirst(
   checkSameData(host.arena, from, data);
 }
 
-/** The request with the partitions that suit its data. Several hosts are bound to those by which they have read their rows. */
+/** Sets the partition count that suits the data. Several hosts must keep the partitions they read their rows with. */
 function withCut<Data extends Dataset, Options>(
   { world }: Session,
   request: TrainRequest<Data, Options>,
@@ -192,7 +191,7 @@ function byColumns<Train, Options>(
     perColumn,
   }: { state(stored: Stored): void; readonly perColumn: Weighed & KeepsAll<Options> },
 ): Train {
-  // TypeScript cannot relate a model's options to those that the wrappers read.
+  // TypeScript cannot relate a model's options to the options that the wrappers read.
   const occurring = onOccurring(train as never, state, perColumn.keepsAll);
   return weighing(seeing(occurring as never, { eachClass: true }), perColumn) as Train;
 }

@@ -1,5 +1,5 @@
-// Evaluates a trained model on rows whose labels are known: one report for every model that predicts classes or
-// numbers, made of its predictions alone.
+// Evaluates a trained model on labelled rows. All classifiers and regressors share this report, which is computed from
+// their predictions alone.
 import { assert } from '../../base/assert.ts';
 import type { Corpus, Dataset, Ratings, Samples } from '../../data/dataset.ts';
 import { predictsDates } from '../../data/table/schema.ts';
@@ -28,7 +28,7 @@ import type { Metrics } from './options.ts';
 import { joined } from '../../base/joined.ts';
 import type { Predictions } from './predictions.ts';
 
-/** The labels of this host's rows: class numbers, or numbers to predict. */
+/** The labels of this host's rows: class indices, or regression targets. */
 export function truthOf(arena: Arena, data: Dataset): Int32Array | Float32Array {
   if (data.kind === 'ratings') return new Float32Array(0);
   const isNumber = data.kind === 'samples' && data.labels === 'number';
@@ -48,15 +48,15 @@ export type Drawn =
   | { readonly report: NumberReport; readonly curves: NumberCurves };
 
 type Judge = {
-  /** Adds the predictions for the rows from number `first` on; their arrays may be reused afterwards. */
+  /** Adds the predictions for a batch that starts at row `first`. The caller may reuse the arrays afterwards. */
   add(found: Predictions, first: number): void;
   /** Undefined if the predictions are neither classes nor numbers, or if no row has a label. */
   end(): { readonly report: Report; readonly isUnranked: boolean; draw(): Drawn } | undefined;
 };
 
 /**
- * Evaluates predictions that come some rows at a time. `truth`: the labels of all rows, as classes or as numbers; `room`:
- * bytes that rankings of classes may take.
+ * Evaluates predictions batch by batch. `truth`: the labels of all rows, as classes or as numbers. `room`: memory limit
+ * in bytes for ranking the rows (AUC, average precision).
  */
 export function openJudge(truth: Int32Array | Float32Array, room = Infinity): Judge {
   let classes: ClassJudge | undefined;
@@ -87,7 +87,7 @@ export function openJudge(truth: Int32Array | Float32Array, room = Infinity): Ju
   };
 }
 
-/** Compares predictions with labels; undefined without rows, and for predictions that are neither classes nor numbers. */
+/** Compares predictions with labels. Undefined if there are no rows, or the predictions are not classes or numbers. */
 export function reportOf(
   predictions: Predictions,
   truth: Int32Array | Float32Array,
@@ -159,13 +159,13 @@ export type TargetEvaluation = {
 export type Evaluation = {
   readonly metrics: Metrics;
   readonly report?: Report;
-  /** For models of several targets: the evaluation of each, whose means are `metrics`. */
+  /** For models of several targets: the evaluation of each target. `metrics` holds their means. */
   readonly targets?: readonly TargetEvaluation[];
 };
 type EvaluationHooks = {
-  /** Called with the data for a page, if predictions are classes or numbers. */
+  /** Receives the report and curves for an HTML page, if the predictions are classes or numbers. */
   readonly onDrawn?: (drawn: Drawn) => void;
-  /** Bytes that rankings of classes may take. */
+  /** Memory limit in bytes for ranking the rows (AUC, average precision). */
   readonly room?: number;
 };
 
@@ -177,7 +177,7 @@ export type Judged<Data extends Dataset> = Pick<
 
 const unranked = 'too many rows to rank them in memory: AUC and average precision are left out';
 
-/** Evaluates a model by the metrics of its kind, and by its own metrics. */
+/** Computes the standard classification or regression metrics, and the model's own metrics where needed. */
 export async function evaluateModel<Data extends Dataset>(
   session: Session,
   model: Judged<Data>,
@@ -214,7 +214,7 @@ export async function evaluateModel<Data extends Dataset>(
   return { metrics: { ...own, ...(report && metricsIn(report)) }, ...(report && { report }) };
 }
 
-/** Calls `evaluate` for the targets that the rows have, one after the other. */
+/** Calls `evaluate` in turn for each of the model's targets that is present in `data`. */
 export async function onTargets<T>(
   trained: TrainedModel,
   data: Samples,

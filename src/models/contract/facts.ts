@@ -1,4 +1,4 @@
-// Facts about the training data that are saved with the model of a user's program: later data is read with the same
+// Facts about the training data, saved with the model of a user's program so that later data is read with the same
 // classes and columns.
 import type { Corpus, Dataset, Ratings } from '../../data/dataset.ts';
 import { classFacts, columnFacts } from './define.ts';
@@ -26,7 +26,7 @@ export function factsOf(data: Dataset): Readonly<Record<string, unknown>> {
   return data.kind === 'ratings' ? ratingFacts(data) : columnFacts(data);
 }
 
-/** Text ids of users and items, one in each line. */
+/** The text ids of users and items as byte tensors, one id per line. */
 export function idTensors({ userIds, itemIds }: Ratings): Tensor[] {
   return [userIds, itemIds].flatMap((ids, i) =>
     ids === undefined
@@ -35,7 +35,7 @@ export function idTensors({ userIds, itemIds }: Ratings): Tensor[] {
   );
 }
 
-/** The part of the data that lies on this host. Ratings lie on all hosts. */
+/** This host's part of the data. Ratings are returned whole, because every host has them. */
 export function localData(data: Dataset): Dataset {
   if (data.kind === 'samples') return localSamples(data);
   if (data.kind === 'ratings') return data;

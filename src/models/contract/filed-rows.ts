@@ -1,5 +1,5 @@
-// Tensors of a saved model in its files. They are read into memory as a whole, or a few rows at a time on request: so
-// a process of 100 MB serves a model of 10 GB. Each block of rows has a hash, which is checked before a row of the
+// Reads the tensors of a saved model from its files, either whole or a few rows at a time on demand. Reading on demand
+// lets a 100 MB process serve a 10 GB model. Each block of rows has a hash, which is checked before any row of the
 // block is used.
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
@@ -13,16 +13,16 @@ import { arrivingName, isLeftover, weightsName } from './model-folder.ts';
 /** Rows of a tensor in an open file. */
 export type FiledRows = Range & {
   readonly file: OpenFile;
-  /** Byte of the first row. */
+  /** Byte offset of the first row in the file. */
   readonly at: number;
-  /** SHA-256 of each block, one after the other; absent if one hash covers the whole file. */
+  /** The concatenated SHA-256 hashes of the blocks; absent if one hash covers the whole file. */
   readonly hashes?: Uint8Array;
 };
 
 /** A tensor whose values are in files. */
 export type FiledTensor = Tensor & { readonly files: readonly FiledRows[] };
 
-/** Bytes of a block, which has a hash of its own: few enough to read a block for a single row. */
+/** Size of a hashed block. It is small enough that reading a whole block for one row is cheap. */
 const blockBytes = 2 ** 18;
 export const hashBytes = 32;
 
@@ -32,10 +32,10 @@ export const blockRows = (rowBytes: number): number =>
 
 export const hashOf = (bytes: Uint8Array): Buffer => createHash('sha256').update(bytes).digest();
 
-/** Readers by the files of their tensors: a service asks again and again, and a block is checked once. */
+/** Cache of readers, keyed by a tensor's files, so that a service verifies each block only once. */
 const readers = new WeakMap<FiledTensor['files'], ReturnType<typeof readerOf>>();
 
-/** Reads rows of a tensor. @throws ERR_CHECKPOINT for rows that are not as they were saved */
+/** Reads rows of a tensor. @throws ERR_CHECKPOINT if the rows differ from what was saved */
 export function openRows(tensor: FiledTensor) {
   const reader = readers.get(tensor.files) ?? readerOf(tensor);
   readers.set(tensor.files, reader);
@@ -55,7 +55,7 @@ function readerOf({ name, files, ...tensor }: FiledTensor) {
     if (bytes.length < count * rowBytes) throw broken(file.path, `tensor "${name}" is cut off`);
     return bytes;
   };
-  /** Reads a block, and compares its hash when it is read first. */
+  /** Reads a block, and verifies its hash on the first read. */
   const readBlock = (number: number) => {
     block ??= new Uint8Array(Math.min(step, rows) * rowBytes);
     if (number === held) return block;
@@ -79,7 +79,7 @@ function readerOf({ name, files, ...tensor }: FiledTensor) {
         const number = Math.floor(row / step);
         const to = Math.min(end, (number + 1) * step);
         const from = (row - number * step) * rowBytes;
-        // A block with a checked hash is not read whole again: the requested rows are enough.
+        // Once a block is verified, only the requested rows are read from it.
         const isKnown = isRight[number] === 1 && number !== held;
         const bytes = isKnown
           ? read(row, to - row)
@@ -89,7 +89,7 @@ function readerOf({ name, files, ...tensor }: FiledTensor) {
       }
       return whole;
     },
-    /** A copy of one row. If rows are asked for in their order, the whole block is read at once. */
+    /** A copy of one row. Sequential access reads a whole block at once. */
     readRow(row: number): Uint8Array<ArrayBuffer> {
       const number = Math.floor(row / step);
       const follows = row === last + 1;
@@ -101,7 +101,7 @@ function readerOf({ name, files, ...tensor }: FiledTensor) {
   };
 }
 
-/** Copies a tensor from its files, in steps. */
+/** Copies a tensor from its files, and yields after each block. */
 export function* copyRows(tensor: FiledTensor, into: Uint8Array): Generator<void, void> {
   const { readRows } = openRows(tensor);
   const { rows, rowBytes } = sizeOf(tensor);
@@ -112,11 +112,11 @@ export function* copyRows(tensor: FiledTensor, into: Uint8Array): Generator<void
   }
 }
 
-/** Key of the header that says at which row each tensor of a part begins, as torch.distributed.checkpoint names it. */
+/** Header key for the first row of each tensor in a part. The name comes from torch.distributed.checkpoint. */
 export const placesKey = 'DCP_SHARDING_INFO';
 type Places = Readonly<Record<string, { readonly saved_offsets: readonly number[] }>>;
 
-/** Opens a part, and finds its rows of each tensor. @throws ERR_CHECKPOINT */
+/** Opens a part file, and finds which rows of each tensor it holds. @throws ERR_CHECKPOINT */
 function openPart(directory: string, { file: name, bytes, sha256 }: Part) {
   const path = join(directory, name);
   if (!isLeftover(name)) throw broken(path, 'no part has such a name');
@@ -161,7 +161,7 @@ function openParts(directory: string, parts: readonly Part[]): Opened {
   return { files, tensors };
 }
 
-/** The tensors of the model in a folder, all in their files. @throws ERR_CHECKPOINT */
+/** Opens the tensors of the model in a folder without loading their values. @throws ERR_CHECKPOINT */
 export function openTensors(
   directory: string,
   { parts, modelHash }: Pick<ModelCard, 'parts' | 'modelHash'>,

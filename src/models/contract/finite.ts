@@ -1,9 +1,9 @@
-// Reports trainings that diverged: the message names the given options, one of which is the likely cause.
+// Reports trainings that diverged: the message lists the options that the user changed, as likely causes.
 import { SystemError } from '../../base/errors.ts';
 import type { ModelOptions, OptionSpec } from './options.ts';
 import type { TrainOutcome } from './model.ts';
 
-/** `--lambda 1e+20 --beta 5`: numbers that differ from the defaults. */
+/** The numeric options that differ from their defaults, such as `--lambda 1e+20 --beta 5`. */
 function givenNumbers(specs: readonly OptionSpec[], options: ModelOptions): string {
   const changed = specs.filter(({ name, default: usual }) => {
     return typeof options[name] === 'number' && options[name] !== usual;
@@ -11,7 +11,7 @@ function givenNumbers(specs: readonly OptionSpec[], options: ModelOptions): stri
   return changed.map(({ name }) => `--${name} ${String(options[name])}`).join(' ');
 }
 
-/** @throws ERR_NOT_FINITE also if a solver ended with an objective of NaN */
+/** @throws ERR_NOT_FINITE if the training diverges, or ends with an objective that is NaN or infinite */
 export async function trainFinite(
   specs: readonly OptionSpec[],
   options: ModelOptions,

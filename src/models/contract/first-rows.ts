@@ -1,10 +1,10 @@
-// Programs whose tables begin with the rows of a trained model.
+// Initialises a program's tables with the rows of a trained model.
 import type { AnyProgram } from '../../program/program.ts';
 
-/** The rows of a table, by its name. */
+/** Maps a table's name to a function that returns its initial rows. */
 export type FirstRows = Readonly<Record<string, (row: number) => ArrayLike<number>>>;
 
-/** The program with these first rows in its tables of the same names. */
+/** A copy of the program in which the tables named in `rows` start with those rows. */
 export function beginningWith(program: AnyProgram, rows: FirstRows): AnyProgram {
   return {
     ...program,

@@ -1,6 +1,6 @@
-// Held-out rows: a training does not learn from them, and decides by them when to stop. They are a share of the data,
-// drawn by row number, or the rows of a validation file, which are appended to the data. The measure is the loss, or
-// a metric of evaluations.
+// Held-out rows for early stopping. They are either a share of the data, selected by a hash of the row index, or the
+// rows of a validation file, which are appended to the data. The stopping criterion is the loss or an evaluation
+// metric.
 import { SystemError } from '../../base/errors.ts';
 import { joined } from '../../base/joined.ts';
 import { softmax } from '../../base/softmax.ts';
@@ -25,20 +25,20 @@ export const stopByOption = {
   stopBy: choice('metric of the rows that decide when to stop', ['loss', ...metricNames]),
 };
 
-/** Name of the metric in evaluations; undefined: the loss. @throws ERR_CONFIG for a metric that does not fit the task */
+/** The metric's key in evaluations, or undefined for the loss. @throws ERR_CONFIG if it does not fit the task */
 export const stopMetric = (stopBy: MetricName | 'loss', task: string): string | undefined =>
   stopBy === 'loss' ? undefined : metricFor('stop-by', stopBy, { task, more: ['loss'] });
 
 export type HeldOut = {
   /** Held-out share of all rows. */
   readonly held: number;
-  /** Number of the first row of the validation file; undefined: held-out rows are drawn from the data. */
+  /** Index of the first appended validation row. Undefined if the held-out rows are drawn from the data. */
   readonly heldFrom: number | undefined;
 };
 
 const allMixed = 2 ** 32;
 
-/** The held-out rows as one number for kernels: see `isHeldOut` of assembly/math.ts. */
+/** Encodes the choice of held-out rows as one number for kernels: see `isHeldOut` of assembly/math.ts. */
 export const heldLimit = ({ held, heldFrom }: HeldOut): number =>
   heldFrom === undefined ? held * allMixed : allMixed + heldFrom;
 
@@ -76,7 +76,7 @@ function weightsWith(
   return { weights: { ...weights, at, total: weights.total + more } };
 }
 
-/** The groups of the training rows, then the groups of the validation rows, which are numbered after them. */
+/** Concatenates the group ids of training and validation rows. Validation ids are offset to stay distinct. */
 function groupsWith({ groups: known }: Samples, { groups: more }: Samples): Int32Array | undefined {
   if (known === undefined || more === undefined) return undefined;
   const count = known.reduce((most, group) => Math.max(most, group + 1), 0);
@@ -84,8 +84,8 @@ function groupsWith({ groups: known }: Samples, { groups: more }: Samples): Int3
 }
 
 /**
- * Appends the rows of a validation file to the data. All rows lie on this host. @throws ERR_CONFIG if a share of the
- * rows is held out, too; ERR_DATA if no validation row has a known label
+ * Appends the rows of a validation file to the data. All rows must be on this host.
+ * @throws ERR_CONFIG if --held-out is also given; ERR_DATA if no validation row has a known label
  */
 export function joinValidation(
   arena: Arena,
@@ -117,7 +117,7 @@ export function joinValidation(
   return { data: both, held: own.rows / rows, heldFrom: data.rows };
 }
 
-/** Scores of a row: one for each class; for two classes only the log odds of the second; for regression the number. */
+/** A row's scores: one per class, or only the log odds of the second of two classes, or the regression value. */
 export type Scores = (row: number) => ArrayLike<number>;
 
 type Labels = Pick<Samples, 'classes' | 'wanted'>;
@@ -141,7 +141,7 @@ function predictionsOf(labels: Labels, rows: number, scores: Scores): Prediction
   return { kind: 'classes', classes, wanted: wantedIn(labels), best, probabilities };
 }
 
-/** The metric `name` of rows with these labels, larger is better. Rows of weight 0 do not count, unless all weigh 0. */
+/** Computes the metric `name`, signed so that larger is better. Skips rows of weight 0, unless all weights are 0. */
 export function worthAt(
   labels: Labels,
   truth: Int32Array | Float32Array,

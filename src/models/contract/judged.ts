@@ -1,5 +1,4 @@
-// Judges rows by their scores (assembly/trees/judge.ts): their classes or numbers, and metrics from sums over the
-// rows.
+// Turns the scores of rows into predicted classes or numbers, and into metrics (assembly/trees/judge.ts).
 import type { PushContext } from '../../program/program.ts';
 import type { RunResult } from '../../supervisor/host.ts';
 import type { Session } from './model.ts';
@@ -7,7 +6,7 @@ import type { Metrics } from './options.ts';
 import type { ClassPredictions } from './predictions.ts';
 import { bufferOf, sumsBytes } from './run.ts';
 
-/** Buffers for the predictions of rows, K classes or numbers (K = 0), and for the sums of each partition. */
+/** Buffers for the predictions, and for the sums of each partition. `K`: number of classes, 0 for regression. */
 export const judgedBuffers = (rows: number, K: number, partitions: number) => [
   { name: 'classes', bytes: K > 0 ? rows * 4 : 0 },
   { name: 'probabilities', bytes: rows * K * 4 },
@@ -16,8 +15,8 @@ export const judgedBuffers = (rows: number, K: number, partitions: number) => [
 ];
 
 /**
- * Predicts rows by their scores, `width` for each, and adds to the sums. `row`: their place in the buffers; `base`
- * and `factors`: see the kernel.
+ * Turns scores (`width` per row) into predictions, and adds to the sums for the metrics. `row`: index of the first row
+ * in the buffers. For `base` and `factors` see the kernel.
  */
 export function judgeRows(
   { kernels, buffer }: Pick<PushContext<unknown, unknown>, 'kernels' | 'buffer'>,
@@ -44,7 +43,7 @@ export function judgedMetrics(
   return { rmse: Math.sqrt(a / judged), ...(spread > 0 && { r2: 1 - a / spread }) };
 }
 
-/** Classes of the rows on this host, by the run that judged them. */
+/** Reads the predicted classes of this host's rows from the buffers of a finished run. */
 export function judgedClasses(
   { host }: Session,
   run: RunResult,

@@ -1,4 +1,4 @@
-// The state of a run as a part of its request, and of its hooks.
+// Checkpointing: builds the request fields and hooks that save and resume the state of a run.
 import { limits } from '../../base/limits.ts';
 import type { HeldBytes, Kept } from '../../program/passes.ts';
 import type { AnyProgram } from '../../program/program.ts';
@@ -14,7 +14,7 @@ export type StateFiles = {
   ): Promise<void>;
 };
 
-/** The state with all of its parts in memory, for a host that reads no files while it runs. */
+/** Loads all parts of the state into memory, for a host that cannot read files during a run. */
 async function inMemory(kept: Kept, files: StateFiles): Promise<Kept> {
   const parts = Object.entries(kept.filed ?? {}).map(([name, bytes]) => {
     return { name, from: 0, bytes, into: new Uint8Array(new SharedArrayBuffer(bytes)) };
@@ -23,7 +23,7 @@ async function inMemory(kept: Kept, files: StateFiles): Promise<Kept> {
   return withFiles(kept, Object.fromEntries(parts.map(({ name, into }) => [name, into])));
 }
 
-/** The part of a request, and of its hooks, for a run whose state is saved. */
+/** The request fields and hooks for a checkpointed run. Both are empty if the session keeps no state. */
 export async function keepingOf({ keeping, world, host }: Session, program: AnyProgram) {
   if (keeping === undefined) return { request: {}, hooks: {} };
   const { resume, keep, files } = keeping.begin(program.name);

@@ -1,12 +1,12 @@
 // Decides whether numeric labels are classes or measurements, by their values and the number of rows of each:
 //
-//     0 1 2 … 9, 1 … 5, −1 1, 10 20 30        classes: few codes, or all from 0 or 1 on, each with many rows
+//     0 1 2 … 9, 1 … 5, −1 1, 10 20 30        classes: few codes, or a full range from 0 or 1; many rows each
 //     98.41, 104.5, …                         numbers: fractions
 //     0 1 2 3 7 with 246 41 12 3 1 rows       numbers: counts, which grow rare towards the largest
-//     6 8 9 … 20 named education              numbers: names of amounts, of more than 5 values
-//     17 18 … 90                              numbers: a range that begins elsewhere
-//     0 1 … 20 years of school                numbers: values next to each other have about as many rows
-//     2500 7500 15000 75000                   numbers: codes have the same length
+//     6 8 9 … 20 named education              numbers: the column name suggests an amount; over 5 values
+//     17 18 … 90                              numbers: a range that does not start at 0 or 1
+//     0 1 … 20 years of school                numbers: neighbouring values have similar row counts
+//     2500 7500 15000 75000                   numbers: the lengths differ, unlike in codes
 //     8001 8032 8400, each with many rows     classes: codes of the same length
 
 import { isAmountName } from '../../data/table/names.ts';
@@ -24,18 +24,18 @@ export type LabelShape = {
   readonly why: string;
 };
 
-/** Most distinct values that classes usually have (FEW), and most that are classes even with few rows each (FEWEST). */
+/** Classes usually have at most FEW distinct values. Up to FEWEST values count as classes even with few rows each. */
 const FEW = 20;
 const FEWEST = 5;
-/** Whole numbers without gaps that begin here or above are ages, years and the like. */
+/** A gapless integer range that starts at this value or above is numeric: ages, years and the like. */
 const RANGE_FROM = 10;
 const RARE_ROWS = 5;
-/** Rows with the largest value, as a share of the rows with the most frequent one. */
+/** Thresholds below which the largest value is rare: its row count divided by the commonest value's row count. */
 const RARE_SHARE = 0.07;
 const RARE_SHARE_APART = 0.25;
 const RARE_SHARE_ANY = 0.001;
 
-/** True if frequencies fall from the most frequent value to nearly none, apart from chance, as those of counts do. */
+/** True if the frequencies fall from the mode to nearly zero, apart from noise. This is typical of count data. */
 function thinsOut(values: readonly LabelValue[]): boolean {
   const rows = values.map((value) => value.rows);
   const most = Math.max(...rows);
@@ -52,21 +52,21 @@ function thinsOut(values: readonly LabelValue[]): boolean {
   return rises.length <= tail.length / 10;
 }
 
-/** `flows` needs at least FLOW_FROM values, and FLOW_RATIO times as many rows of the commonest value as of the rarest. */
+/** `flows` needs at least FLOW_FROM values, and a ratio of FLOW_RATIO between the highest and lowest row count. */
 const FLOW_FROM = 10;
 const FLOW_RATIO = 3;
-/** Quantile of the normal distribution: values in a random order pass in one of a hundred cases. */
+/** The 99 % quantile of the normal distribution: frequencies in random order pass the test 1 % of the time. */
 const FLOW_CHANCE = 2.33;
 
-/** Ranks from 0 on; equal numbers share their mean rank. */
+/** Zero-based ranks. Ties get their mean rank. */
 function ranksOf(numbers: readonly number[]): readonly number[] {
   const ascending = [...numbers].sort((a, b) => a - b);
   return numbers.map((one) => (ascending.indexOf(one) + ascending.lastIndexOf(one)) / 2);
 }
 
 /**
- * True if neighbouring values have about as many rows, as measurements do, while frequencies of classes follow no
- * order. Classes of about the same size are classes.
+ * True if neighbouring values have similar row counts (rank autocorrelation). This is typical of measurements, while
+ * class frequencies follow no order. False if all values are about equally frequent.
  */
 function flows(values: readonly LabelValue[]): boolean {
   const rows = values.map((value) => value.rows);
@@ -78,7 +78,7 @@ function flows(values: readonly LabelValue[]): boolean {
   return alike * Math.sqrt(rows.length) > FLOW_CHANCE * spread;
 }
 
-/** True for amounts with gaps between them, such as 2500 and 15000. Their lengths differ, while codes have one length. */
+/** True for amounts with gaps between them, such as 2500 and 15000. Unlike codes, they differ in length. */
 function areAmounts(values: readonly LabelValue[], span: number): boolean {
   const lengths = new Set(values.map(({ value }) => String(value).length));
   return span > values.length && span > 100 && lengths.size > 1;
@@ -97,7 +97,7 @@ function areCodes(values: readonly LabelValue[], span: number): boolean {
 
 const rowsOf = (values: readonly LabelValue[]) => values.reduce((sum, { rows }) => sum + rows, 0);
 
-/** Decides for more than two distinct whole numbers. */
+/** Decides between classes and numbers for labels with more than two distinct integer values. */
 function shapeOfWhole(values: readonly LabelValue[]): LabelShape {
   const { length } = values;
   const rows = rowsOf(values);
@@ -129,7 +129,7 @@ function shapeOfWhole(values: readonly LabelValue[]): LabelShape {
   return as('number', `${different}, with gaps between them`);
 }
 
-/** The kind of labels, by their distinct ascending `values` and the name of their column, which may be empty. */
+/** Decides between classes and numbers. `values`: distinct and ascending. `name`: the column's name, may be empty. */
 export function shapeOfLabels(values: readonly LabelValue[], name = ''): LabelShape {
   const { length } = values;
   if (length <= 2) return { kind: 'class', why: `there are ${length} different values` };

@@ -1,4 +1,4 @@
-// Converts labels that were read as classes to numbers, with the number of rows of each.
+// Converts labels that were read as classes to numbers, and counts the rows of each value.
 import { together } from '../../base/together.ts';
 import type { World } from '../../base/world.ts';
 import type { Corpus, Samples } from '../../data/dataset.ts';
@@ -10,13 +10,13 @@ import { hoursOf } from '../../data/cells/times.ts';
 import { western } from '../../data/cells/western.ts';
 import type { LabelValue } from './label-shape.ts';
 
-/** 98,41 € · $ 1,234.50 · CHF 70.00 · 8.2 kg */
+/** Matches a number with a currency or unit: 98,41 € · $ 1,234.50 · CHF 70.00 · 8.2 kg */
 const NUMBER = /^([$€£¥]|[A-Z]{3} )? ?([+-]?\d[\d.,'’ \u00a0\u202f]*)([^\d\s]{1,6})?$/u;
 
-/** The seconds of a time or a duration, to a millisecond. They are mostly whole, while hours would have fractions. */
+/** A time or duration in seconds, rounded to milliseconds. Seconds are mostly integers; hours would be fractional. */
 const secondsIn = (text: string) => Math.round(hoursOf(text, false) * 3_600_000) / 1000;
 
-/** The approximate number in a text, or the days of a date: enough to see whether it has a fraction. */
+/** Roughly parses a label as a number (a date as days). It only needs to show whether the value has a fraction. */
 function numberIn(label: string): number {
   const text = western(label);
   if (text.trim() !== '' && Number.isFinite(Number(text))) return Number(text);
@@ -40,7 +40,7 @@ export async function rowsOfClasses(
   const own = new Array<number>(classes.length).fill(0);
   for (const block of blocks) {
     const [first, rows] = [block.target / 4, 'rows' in block ? block.rows : block.documents];
-    // No iterator: this loop runs once, and so before V8 has compiled it.
+    // An index loop, not an iterator: it runs only once, so V8 has not optimised it yet.
     for (let at = first; at < first + rows; at++) {
       const label = arena.i32[at]!;
       if (label >= 0) own[label]! += 1;
@@ -51,7 +51,7 @@ export async function rowsOfClasses(
   return own.map((_, label) => all.reduce((sum, host) => sum + (host[label] ?? 0), 0));
 }
 
-/** Largest share of rows whose label is a text where the others are numbers, such as "Contact agent" among prices. */
+/** Maximum share of rows with a text label in a numeric column, such as "Contact agent" among prices. */
 export const TEXT_SHARE = 0.05;
 
 /**

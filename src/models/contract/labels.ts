@@ -12,14 +12,14 @@ type Labelled = Pick<Samples, 'classes' | 'rows'>;
 
 const fraction = /^[+-]?\d*[.,]\d*[1-9]\d*$/;
 
-/** True if the labels are more than 20 numbers, and either have fractions or are too many for classes of so few rows. */
+/** True if the labels are over 20 distinct numbers that have fractions or average fewer than 10 rows each. */
 export function areNumbers({ classes, rows }: Labelled): boolean {
   if (classes.length <= 20) return false;
   const areMany = classes.length > rows / 10 || classes.some((name) => fraction.test(name));
   return areMany && classes.every((name) => name !== '' && Number.isFinite(Number(name)));
 }
 
-/** Describes labels of fewer than two classes. */
+/** The end of the error message for fewer than two classes. */
 function tooFew([only]: readonly string[]): string {
   if (only === undefined) return 'none';
   return `only "${only}"\nif empty cells are the other class, write a word in them: a row without a label is left out`;
@@ -34,7 +34,7 @@ export function requireClasses(model: string, { classes }: Labelled): void {
   );
 }
 
-/** Advice of classifiers for labels that are numbers. */
+/** The hint that classifiers give when the labels look numeric. */
 const modelsOfNumbers = 'lasso and elastic-net predict numbers';
 
 /** Name of the predicted column in messages. */
@@ -49,7 +49,7 @@ export async function warnOfNumbers(
   model: string,
   data: Samples,
 ): Promise<void> {
-  // With several hosts each has only a share of the rows: then `areNumbers` decides by the values alone.
+  // On several hosts the row counts per label are partial, so only `areNumbers` is used.
   const values = world.size > 1 ? undefined : await valuesOfLabels(data, { arena });
   const isNumber =
     values !== undefined && shapeOfLabels(values, data.label?.name).kind === 'number';
@@ -58,7 +58,7 @@ export async function warnOfNumbers(
   warn(`${what}, and ${model} learns each as a class of its own; ${modelsOfNumbers}`);
 }
 
-/** Most columns that a message names. */
+/** Maximum number of columns named in a message. */
 const namedMax = 3;
 
 function hasTwoNumbers({ u8, f32 }: Arena, data: Samples, column: number): boolean {
@@ -75,7 +75,7 @@ function hasTwoNumbers({ u8, f32 }: Arena, data: Samples, column: number): boole
   return seen.size === 2;
 }
 
-/** The first few columns with two values, as --label takes their names. */
+/** Names of the first few columns with exactly two values, written as arguments for --label. */
 function twoValued(arena: Arena, data: Samples): readonly string[] {
   const isOne = (feature: FeatureColumn): boolean => {
     if (feature.part !== undefined) return false;
@@ -123,7 +123,7 @@ export function labelsFor(task: string): Labelling | 'either' {
   return task === 'classification' ? 'class' : 'number';
 }
 
-/** @throws ERR_CONFIG if numbers were read as classes; `remedy`: the option or model that predicts numbers */
+/** `remedy`: the option or model that predicts numbers. @throws ERR_CONFIG if numbers were read as classes */
 export function refuseNumbers(data: Samples, remedy: string): void {
   if (!areNumbers(data)) return;
   const what = `the labels are ${data.classes.length} different numbers, each read as a class`;
@@ -134,7 +134,7 @@ export function refuseNumbers(data: Samples, remedy: string): void {
 export function taskOf<T extends string>(data: Samples, asked: T | 'auto') {
   const task =
     asked !== 'auto' ? asked : data.labels === 'number' ? 'regression' : 'classification';
-  // Labels with a reason (`why`) were checked when read: numbers may well be classes, such as 1 to 26 in few rows.
+  // If `why` is set, the reader already decided. Numeric labels can be classes, such as 1 to 26 in a small table.
   const isKnown = asked !== 'auto' || data.label?.why !== undefined;
   if (task === 'classification' && !isKnown) refuseNumbers(data, '--task regression');
   return task;

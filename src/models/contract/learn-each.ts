@@ -28,7 +28,7 @@ type Judged = Pick<Learnt, 'run' | 'passes' | 'converged'> & {
   readonly metrics: Metrics;
 };
 
-/** Wraps `train` of the model called `model`, whose tensors `state` names. */
+/** Wraps `train` so that it trains one model per target. `model`: the model's name. `state`: declares its tensors. */
 export function learnEach<Values>(
   train: Train<Values>,
   { model, state }: { readonly model: string; readonly state: (stored: Stored) => void },
@@ -71,20 +71,20 @@ function joinedOf(data: Samples, all: readonly Judged[]): Learnt {
   };
 }
 
-/** The models of all targets as one model, with the schema of all targets. */
+/** Combines the per-target models into one model, whose schema covers all targets. */
 function holdingAll(
   { schema }: Samples,
   models: readonly OneOf<Tensor>[],
 ): Pick<Learnt, 'facts'> & { readonly tensors: readonly Tensor[] } {
   const { facts, tensors } = holding(models);
   if (schema === undefined) return { facts, tensors };
-  // The schema in a model's facts may say more of the columns than the schema of the data.
+  // The schema in a model's facts may have more detail about the columns than the data's schema.
   const known = models[0]!.trained.facts['schema'] as typeof schema | undefined;
   const { features } = known ?? schema;
   return { facts: { ...facts, schema: { ...schema, features } }, tensors };
 }
 
-/** The mean metrics of a model of several targets; `score` evaluates one of them. */
+/** Wraps `score`, which evaluates one target, so that it returns the mean metrics over all targets. */
 export function scoreEach(score: Model<Samples>['evaluate']): Model<Samples>['evaluate'] {
   return async (session, trained, data) =>
     meansOf(await onTargets(trained, data, (_, own, rows) => score(session, own, rows)));

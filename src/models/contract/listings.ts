@@ -22,7 +22,7 @@ export type TopicsDone = {
   readonly years?: readonly [number, number];
   /** The file that --page wrote. */
   readonly page?: string;
-  /** Number of documents whose first characters are on the page; absent if they have no texts. */
+  /** Number of documents whose opening text is quoted on the page. Absent if the documents have no texts. */
   readonly quoted?: number;
   /** Mean coherence of all topics. */
   readonly coherence?: number;
@@ -32,7 +32,7 @@ export type TopicDetail = {
   readonly topic: number;
   /** Share of all tokens, 0 … 1. */
   readonly share: number;
-  /** Best first: φ_kw, φ_kw / p_w, and λ ln φ_kw + (1 − λ) ln (φ_kw / p_w) with λ = 0.6. */
+  /** Best first. weight = φ_kw, lift = φ_kw / p_w, relevance = λ ln φ_kw + (1 − λ) ln (φ_kw / p_w) with λ = 0.6. */
   readonly words: readonly {
     readonly word: string;
     readonly weight: number;
@@ -46,7 +46,7 @@ export type TopicDetail = {
   readonly coherence?: number;
 };
 
-/** The selected topics, and the details of each. */
+/** Selects which topics to list, and in how much detail. */
 export type TopicsAsk = {
   /** Order of a topic's words; by relevance when absent. */
   readonly by?: 'relevance' | 'weight' | 'lift' | undefined;
@@ -74,7 +74,7 @@ export type TopicsListing = TopicsDone & { readonly details: readonly TopicDetai
 /** A direction, part or atom that rows are composed of. */
 export type Factor = {
   readonly factor: number;
-  /** Share of the variance, or of all numbers; absent for atoms. */
+  /** Share of the variance (directions) or of the sum of all values (parts). Absent for atoms. */
   readonly share?: number;
   /** The columns with the largest weights. */
   readonly columns: readonly { readonly name: string; readonly weight: number }[];
@@ -84,7 +84,7 @@ export type CentreCell = {
   readonly name: string;
   /** The centre's value as the file would write it; for categories the most frequent one and its share. */
   readonly value: string;
-  /** The value or category of all rows, in the same form. */
+  /** The mean or most frequent category over all rows, in the same format. */
   readonly overall: string;
   /** Distance of the centre from the mean, in standard deviations. */
   readonly apart: number;

@@ -1,4 +1,4 @@
-// Metrics of evaluations as values of the options that choose by a metric: --stop-by, and --by of auto.
+// The metric names that --stop-by and auto's --by accept, and their keys in evaluations.
 import { SystemError } from '../../base/errors.ts';
 
 const metrics = {

@@ -19,15 +19,15 @@ export const lockName = 'training.lock';
 /** A file with weights that is being written: `finish` gives it its name. */
 type WeightsFile = Pick<WholeFile, 'write' | 'discard'> & { finish(name: string): Promise<void> };
 
-/** Where a host writes weights. */
+/** The destination for a host's weights. */
 export type WeightsPlace = { open(): Promise<WeightsFile> };
 
-/** Where rank 0 writes a model: `complete` adds the card to the written weights, and replaces an older model. */
+/** The destination for rank 0's model. `complete` adds the card to the written weights, and replaces an older model. */
 export type ModelPlace = WeightsPlace & {
   complete(card: string, weights: Pick<ModelCard, 'modelHash' | 'parts'>): Promise<void>;
 };
 
-/** A folder of this machine; `what`: as the user named it. */
+/** A local folder as destination. `what`: the folder as the user named it, for error messages. */
 export const placeIn = (directory: string, what: string): WeightsPlace => ({
   async open() {
     const file = await openWhole(join(directory, 'weights'), what);
@@ -52,7 +52,7 @@ export const arrivingName = (modelHash: string) => `weights-${modelHash.slice(0,
 export const isLeftover = (name: string) =>
   /^weights-[0-9a-f]{16}\.safetensors$|\.new-\d+-\d+$/.test(name);
 
-/** Names of this library's files: leftovers, and the lock of a training's states, which may be in the same folder. */
+/** True for this library's own files: leftovers and locks. The checkpoint lock may be in the same folder. */
 const isOurs = (name: string) => isLeftover(name) || name.replace(/^\./, '').startsWith(lockName);
 
 /** @throws ERR_CONFIG unless the folder is empty or has a saved model; changes nothing */
@@ -84,13 +84,13 @@ export type ModelFolder = {
   leave(): void;
 };
 
-/** The folder at `path` on a host that does not make it, and the run that has it, if there is one. */
+/** A handle on the folder at `path` that neither creates nor reserves it, for hosts other than rank 0. */
 export const folderAt = (path: string): ModelFolder => ({
   directory: resolve(path),
   leave: () => undefined,
 });
 
-/** True if this host sees the lock that rank 0 has at `path`: then it can write there, too. */
+/** True if this host sees rank 0's lock at `path`. The folder is then shared, and this host can write there too. */
 export async function seesLock({ rank, talk }: Crew, path: string): Promise<boolean> {
   const [holder] = await talk.exchange(await runOf(path));
   return rank === 0 || (holder !== null && holder === (await runOf(path)));
@@ -98,7 +98,7 @@ export async function seesLock({ rank, talk }: Crew, path: string): Promise<bool
 
 /** Makes the folder if it does not exist. @throws ERR_CONFIG, ERR_LIMIT when no model can be saved */
 export async function openFolder(path: string): Promise<ModelFolder> {
-  // Removes the trailing slash of a shell's completion.
+  // Also removes the trailing slash that shell completion adds.
   const directory = resolve(path);
   let first: string | undefined;
   try {
@@ -117,7 +117,7 @@ function busy(path: string, { pid, machine }: Partial<Holder>): SystemError {
   return new SystemError('ERR_CONFIG', `--out ${path}: ${who} saves its model there\n${next}`);
 }
 
-/** Opens the folder, and reserves it until this run leaves it. `waitMs`: time for another run to leave it. */
+/** Opens the folder and locks it until `leave` is called. `waitMs`: how long to wait for another run's lock. */
 export async function reserveFolder(path: string, waitMs = 0): Promise<ModelFolder> {
   if (isAddress(path)) return (await import('./remote-model.ts')).reserveAddress(path);
   const place = await openFolder(path);
@@ -146,8 +146,8 @@ export async function reserveFolder(path: string, waitMs = 0): Promise<ModelFold
 }
 
 /**
- * Calls `save` with the folder reserved. Without that, two runs that save there at once would remove each other's weights.
- * @throws ERR_CONFIG if a training keeps the folder
+ * Calls `save` with the folder locked. Otherwise two runs that save there at once would remove each other's weights.
+ * @throws ERR_CONFIG if another training holds the lock
  */
 export async function whileReserved<T>(path: string, save: () => Promise<T>): Promise<T> {
   // Buckets have no locks.

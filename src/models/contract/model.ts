@@ -1,5 +1,5 @@
-// A model of the library: its name, its options, and how it trains, predicts and is saved. Its programs run on the
-// actors; this is its interface on the supervisor's side.
+// The interface of a library model, as the supervisor sees it: name, options, training, prediction and saving. The
+// model's programs run on the worker and scheduler threads.
 import type { FiledRows } from './filed-rows.ts';
 import type { StateFiles } from './keeping.ts';
 import type { Cluster, ListingRequest, TopicsDone, TopicsListing } from './listings.ts';
@@ -22,22 +22,22 @@ import type { SamplesOptions } from '../../data/load/sample-options.ts';
 /** Rows that a host has gathered at `at`. `list`: the row numbers, if the host has only some of the requested rows. */
 export type LaidRows = { readonly at: number; readonly list?: Int32Array };
 
-/** An array of the model: its shape, and the place of its values in the host's memory. */
+/** An array of the model: its shape, and the address of its values in the host's memory. */
 export type Tensor = {
   readonly name: string;
   readonly shape: readonly number[];
-  /** Place of the values: of all rows, or of the rows in `own`. */
+  /** Address of the values. If `own` is set, only those rows are stored there. */
   readonly at: number;
   /** Type of the values; F32 when absent. */
   readonly type?: TensorType;
   /** The rows on this host, if the tensor is distributed over the hosts. */
   readonly own?: Range;
   /**
-   * For rows that do not lie in their order: gathers the rows of [first, last) that this host has. Saving calls it
-   * for one range after the other, so it may use the same memory each time.
+   * Set if the rows are not stored in order. Gathers this host's rows in [first, last). Saving calls it for one range
+   * at a time, so it may reuse one buffer.
    */
   readonly lay?: (rows: Range) => LaidRows;
-  /** The rows of a saved model that stay in its files instead of memory; `at` has no meaning then. */
+  /** Set if the rows stay in the saved model's files instead of being loaded. `at` is then unused. */
   readonly files?: readonly FiledRows[];
 };
 
@@ -49,13 +49,13 @@ export type TrainedModel = {
   readonly tensors: readonly Tensor[];
 };
 
-/** Saves the states of a job's runs, and returns them later. */
+/** Checkpointing: saves the state of each run of a job, and supplies it when the job resumes. */
 export type Keeping = {
-  /** Least time between two states. */
+  /** Minimum time between two checkpoints. */
   readonly everyMs: number;
   /** Number of hosts that wrote the state from which the job resumes; undefined for a new job. */
   readonly hosts?: number | undefined;
-  /** The state from which the next run resumes: its program, and the names of its parts. Undefined: it begins anew. */
+  /** Program and part names of the state that the next run resumes from. Undefined if it starts from scratch. */
   readonly next?: { readonly program: string; readonly parts: readonly string[] } | undefined;
   /** True if the state also has the columns that occur in no row of the data. */
   readonly hasAllColumns?: boolean | undefined;
@@ -63,7 +63,7 @@ export type Keeping = {
   begin(program: string): {
     readonly resume?: Kept | undefined;
     keep(kept: Kept): void;
-    /** For the parts of large states; absent if all are handed to `keep`. */
+    /** Stores the parts of large states. Absent if the whole state is passed to `keep`. */
     readonly files?: StateFiles;
   };
 };
@@ -71,16 +71,15 @@ export type Keeping = {
 export type Session = {
   readonly host: JobHost;
   /**
-   * True: the user has set no number of threads, and each run takes as many workers as its steps are worth. False: the
-   * user has set the number, and runs that more threads would slow down leave some threads idle. Absent: all threads
-   * work.
+   * How a run chooses its number of workers. True (no thread count from the user): by the cost of its steps. False
+   * (the user set a count): threads stay idle only if they would slow the run down. Absent: all threads work.
    */
   readonly byWork?: boolean | undefined;
   /** Present if the job's state is saved during the training. */
   readonly keeping?: Keeping | undefined;
   /**
-   * Called when the model is trained, but its metrics take a while longer: a run that was asked to end saves the
-   * model at once. Absent if the trained model is not the job's model.
+   * Called after training and before slow metrics are computed, so that a run that was asked to end can save the model
+   * at once. Absent if the trained model is not the job's final model.
    */
   readonly arrived?: ((trained: TrainedModel) => Promise<void>) | undefined;
   /** The hosts that take part; only this one for models that run on one host. */
@@ -100,7 +99,7 @@ export type Session = {
 export type TrainRequest<Data, Values = ModelOptions> = {
   readonly data: Data;
   readonly test: Data | undefined;
-  /** Rows that decide when to stop, for models that have such an option. */
+  /** Validation rows for early stopping, for models that support it. */
   readonly validation?: Data | undefined;
   readonly options: Values;
   readonly policy: Policy;
@@ -109,7 +108,7 @@ export type TrainRequest<Data, Values = ModelOptions> = {
   readonly tolerance: number | undefined;
   readonly seed: number;
   readonly audit: boolean;
-  /** Start of the training: a model of the same kind, whose tensors lie on every host. */
+  /** The model for a warm start. It is of the same kind, and every host has its tensors. */
   readonly from?: TrainedModel;
 };
 
@@ -122,7 +121,7 @@ export type TrainOutcome = {
   readonly converged: boolean | null;
   readonly gap: number | null;
   readonly tolerance: number | null;
-  /** The number that the tolerance is multiplied by before it is compared with the gap; 1 when absent. */
+  /** The gap is compared with `tolerance` × `gapScale`. Default 1. */
   readonly gapScale?: number;
   /** The reason why more passes would not help, if the solver has not converged. */
   readonly stalled?: Stall;
@@ -145,11 +144,11 @@ export function auditMetrics({ auditedPairs }: RunResult): Metrics {
   return auditedPairs === undefined ? {} : { auditedPairs };
 }
 
-/** Message for --audit from scheduled programs without conflicts: none of their reads can be stale. */
+/** The reply to --audit for scheduled programs without conflicts, whose reads cannot be stale. */
 export const nothingToAudit =
   '--audit has nothing to check here: this solver runs in lock-step, no read of it can be stale';
 
-/** Number of an item, and its predicted rating. */
+/** An item's index and its predicted rating. */
 export type Recommended = { readonly item: number; readonly score: number };
 
 /** Best first. `known`: false for a user without ratings in the training data. */
@@ -158,12 +157,12 @@ export type Recommendations = {
   readonly items: readonly Recommended[];
 };
 
-/** A user's rating of an item, by its number. */
+/** A user's rating of an item. `item` is the item's index. */
 export type OwnRating = { readonly item: number; readonly rating: number };
 
 export type RecommendRequest = {
   readonly users: readonly {
-    /** Number of a user, −1 for an unknown one. */
+    /** The user's index, or −1 for an unknown user. */
     readonly user: number;
     /** Items that the user knows, which are not recommended. */
     readonly known: readonly number[];
@@ -171,11 +170,11 @@ export type RecommendRequest = {
     readonly ratings?: readonly OwnRating[];
   }[];
   readonly top: number;
-  /** Least number of training ratings of a recommended item. */
+  /** Only items with at least this many training ratings are recommended. */
   readonly leastRatings: number;
 };
 
-/** Purpose of a model: to predict a column, to find patterns, or to learn from other data than tables. */
+/** Purpose of a model: to predict a column, to find patterns, or to learn from non-tabular data. */
 export type Purpose = 'column' | 'patterns' | 'media';
 
 export type AlikeRequest = Pick<RecommendRequest, 'top' | 'leastRatings'> & {
@@ -192,7 +191,7 @@ export type RankingRequest<Data> = {
 };
 
 export type Codes<Data> = {
-  /** Name and number of the columns of a code. */
+  /** The name prefix of a code's columns, and their count. */
   of(facts: TrainedModel['facts']): Pick<CodePredictions, 'name' | 'columns'>;
   /** Decodes: the rows that the codes approximate. */
   restore(session: Session, trained: TrainedModel, codes: Data): Promise<CodePredictions>;
@@ -212,40 +211,40 @@ export type Model<Data extends Dataset> = {
   /** Kind of the samples' labels; classes when absent. `none`: labels are not used. */
   readonly labels?: Labelling;
   /**
-   * Kind of the labels if it depends on options, which are given by the training or by the facts of its model.
+   * Kind of the labels, if it depends on options. `given`: the training options, or the facts of a trained model.
    * `either`: classes, or numbers if there are many distinct labels.
    */
   labelsBy?(given: Readonly<Record<string, unknown>>): Labelling | 'either';
-  /** The model can predict several columns at once, or can be trained for each; for documents: several labels each. */
+  /** True if the model supports several targets (jointly or one model each), or several labels per document. */
   readonly several?: boolean;
   /** For models that rank rows in groups: name of the column with the groups, from the options or the model's facts. */
   groupBy?(given: Readonly<Record<string, unknown>>): string | undefined;
   /**
-   * Columns of tables stay as they are: a category is the number of its text, a missing cell is NaN. With 'numbers'
-   * only missing cells are kept so, unless --missing is given.
+   * Table columns are not expanded or imputed: a category is stored as its index, and a missing cell as NaN. With
+   * 'numbers', only the NaN rule applies, and --missing overrides it.
    */
   readonly coded?: SamplesOptions['coded'];
   /** The model reads its files itself: its data consists of file names. */
   readonly readsFiles?: boolean;
   /** Every host holds all of the data, not only its own partitions. */
   readonly whole?: boolean;
-  /** True if each of several hosts has only a share of what the training keeps. */
+  /** True if the training state is split across the hosts, so that each holds only a share. */
   spreads?(data: Data, options: ModelOptions): boolean;
   /** The model learns the names of the rows, too. */
   readonly ids?: boolean;
-  /** Fewest partitions of the data, unless the user names their number: see partitionsFor. */
+  /** Minimum number of partitions, unless the user sets the number: see `partitionsFor`. */
   readonly partitions?: number;
-  /** Partitions that suit this data on so many hosts, unless the user names their number. Undefined: the usual ones. */
+  /** Number of partitions for this data and host count, unless the user sets it. Undefined: use the default. */
   cutBy?(data: Data, options: ModelOptions, hosts: number): number | undefined;
-  /** Words of texts may count by their rarity: a trial decides (src/jobs/word-weights.ts). */
+  /** True if words may be weighted by their rarity. A trial decides whether they are (src/jobs/word-weights.ts). */
   readonly weighsWords?: boolean;
-  /** For models that train on documents or rows in a file (`spill` of the data): why they cannot with these options. */
+  /** For models that can train on data spilled to disk (`spill`): the reason why these options forbid it, if any. */
   mustNotSpill?(options: ModelOptions): string | undefined;
   /** Bytes that a training allocates besides its data, computed from the data's sizes. */
   needs?(sketched: Sketched<Data>, options: ModelOptions): number;
   /** Bytes that a training adds to the file that holds its rows. */
   writes?(data: Data, options: ModelOptions): number;
-  /** Options without an effect beside the given ones on this data: names on the command line, with the reasons. */
+  /** Options that have no effect with these options and this data. Maps command-line names to reasons. */
   unused?(options: ModelOptions, data: Data): Unused<string>;
   /** The reason why training with these options cannot continue from a trained model. */
   startsAnew?(options: ModelOptions): string | undefined;
@@ -253,9 +252,9 @@ export type Model<Data extends Dataset> = {
   readonly noProbabilities?: string | ((facts: TrainedModel['facts']) => string | undefined);
   /** The reason why a saved model with these facts cannot predict, and advice; undefined: it can. */
   noPredictions?(facts: TrainedModel['facts']): string | undefined;
-  /** Rules for every saved model: checked if a card has no checksum. */
+  /** Validates a saved model's facts and tensors. Used if its card has no checksum. */
   readonly rules?: (stored: Stored) => void;
-  /** For models of ratings: true if the options ask for counted pairs of users and items. Undefined: the files decide. */
+  /** For models of ratings: true if the options ask for user–item counts as input. Undefined: the files decide. */
   takesPairs?(options: ModelOptions): boolean | undefined;
   readonly options: readonly OptionSpec[];
   /** Default number of passes in help: a number, or a text with the number for each solver. */
@@ -294,7 +293,7 @@ export type Model<Data extends Dataset> = {
     trained: TrainedModel,
     asked: { readonly data: Data | undefined; readonly most: number },
   ): Promise<readonly Cluster[]>;
-  /** For models that compose rows of vectors: name of the tensor with the vectors. */
+  /** For models that express rows as combinations of vectors: the name of the tensor with those vectors. */
   readonly factors?: string;
   /** For models that turn rows into codes, and back. */
   readonly codes?: Codes<Data>;
@@ -318,7 +317,7 @@ export type Model<Data extends Dataset> = {
   ): Promise<readonly (readonly Recommended[])[]>;
 };
 
-/** A model as its data is read, or `auto`, without the type of the data, which was checked by `input`. */
+/** Any model or `auto`, as the code that reads data sees it. The data type is erased; `input` checks it at run time. */
 export type LooseModel = Omit<Model<Samples>, 'train' | 'evaluate' | 'predict' | 'input'> & {
   readonly input: Dataset['kind'];
 };

@@ -1,4 +1,4 @@
-// Memory that a training will take, computed by the functions that allocate it: they need sizes only, and no rows.
+// Predicts a training's memory by calling the functions that size its buffers. They need only sizes, not rows.
 import type { Dataset, Samples } from '../../data/dataset.ts';
 import type { AnyProgram, Setup } from '../../program/program.ts';
 

@@ -1,4 +1,4 @@
-// Losses for the prediction of numbers, as options that all such models share.
+// Regression losses: the options and checks that all regression models share.
 import { SystemError } from '../../base/errors.ts';
 import type { Samples } from '../../data/dataset.ts';
 import type { NumberLoss } from '../../judging/losses.ts';
@@ -66,7 +66,7 @@ type Given = {
   readonly exposure: string | undefined;
 };
 
-/** Losses that predict the logarithm of a mean, so that an exposure is a term of it. */
+/** Losses with a log link. Only these support an exposure, which enters as an offset. */
 const logarithmic: readonly string[] = ['poisson', 'gamma', 'tweedie'];
 
 /** @throws ERR_CONFIG for an exposure that the loss cannot take into account */
@@ -76,7 +76,7 @@ export function checkExposure({ loss, exposure }: Given): void {
   throw new SystemError('ERR_CONFIG', `${rule}, got --loss ${loss}`);
 }
 
-/** @throws ERR_DATA for the first number that the loss cannot learn from */
+/** @throws ERR_DATA for the first label outside the domain of the loss */
 export function checkTargets(arena: Arena, data: Samples, loss: Given['loss']): void {
   if (!logarithmic.includes(loss)) return;
   const isZeroFine = loss !== 'gamma';
@@ -87,10 +87,10 @@ export function checkTargets(arena: Arena, data: Samples, loss: Given['loss']): 
   throw new SystemError('ERR_DATA', `${rule}; ${found}`);
 }
 
-/** Number of sampled rows from which defaults are computed: more would hardly change them. */
+/** Sample size, in rows, for computing defaults. A larger sample would hardly change them. */
 const looksAt = 100_000;
 
-/** Quantiles of the labels: the numbers below which the given shares of the labels lie. */
+/** The quantiles `shares` of the labels, estimated from at most `looksAt` rows. NaN labels are skipped. */
 export function quantilesOf(
   labels: Int32Array | Float32Array,
   shares: readonly number[],

@@ -1,6 +1,6 @@
-// Trains models of wide sparse data on the columns that occur in some row, renumbered 0, 1, …: the solver's vectors
-// have a cell for each column, and the weights of all other columns would stay 0. The trained model gets these zeros
-// back.
+// For wide sparse data: trains only on the columns that occur in some row, renumbered 0, 1, … This shrinks the solver's
+// vectors, which have one cell per column. The weights of all other columns would stay 0 anyway, and are filled in as
+// zeros after training.
 //
 //   columns of the files   0 1 2 3 4 5 6 7        marks, a bit each, of all hosts     0 1 0 0 1 1 0 0
 //   columns of the solver    0     1 2            entries of the rows are renumbered in place, and back in the end
@@ -16,26 +16,26 @@ import type { Sketched } from './needs.ts';
 import { runHere } from './run.ts';
 import { tensorsOf, type Stored } from './stored.ts';
 
-/** Least number of columns that is worth renumbering: vectors of fewer columns take hardly any memory. */
+/** Minimum number of columns for renumbering. Shorter vectors take hardly any memory. */
 const columnsMin = 1 << 14;
-/** Renumbering is skipped from `entriesMax` entries a column on, and if more than `shareMax` of the columns occur. */
+/** Renumbering is skipped at `entriesMax` or more entries per column, or if over `shareMax` of the columns occur. */
 const entriesMax = 8;
 const shareMax = 0.75;
-/** Entries of one kernel call: about a millisecond. */
+/** Entries per kernel call, about a millisecond of work. */
 const chunkEntries = 1 << 19;
 
-/** True if columns may occur in no row. Columns with names come from tables, whose rows have every column. */
+/** True if the data is wide and sparse enough to have empty columns. Tables (named columns) never have any. */
 const isWide = ({ storage, columns, nonzeros, columnNames }: Omit<Samples, 'blocks'>): boolean =>
   storage === 'csr' &&
   columnNames.length === 0 &&
   columns >= columnsMin &&
   nonzeros < entriesMax * columns;
 
-/** Places of the marks, of the number of marked columns before each word of marks, and of the list of marked columns. */
+/** Addresses. `marks`: bitmap of occurring columns. `before`: set bits before each word. `list`: marked columns. */
 type Numbering = { readonly marks: number; readonly before: number; readonly list: number };
 type Task = Numbering & {
   readonly kind: 'mark' | 'number' | 'restore';
-  /** Weights that are copied from the solver's columns to those of the files: `width` f32 for each column. */
+  /** Weights that are copied from the solver's columns to the original columns: `width` f32 for each column. */
   readonly weights?: readonly {
     readonly from: number;
     readonly to: number;
@@ -43,7 +43,7 @@ type Task = Numbering & {
   }[];
 };
 
-/** The entries of a partition in pieces, loaded if needed: number of entries, and place of their column numbers. */
+/** Yields a partition's entries in chunks, as [count, address of the column indices]. Loads spilled blocks. */
 function* entriesOf(ctx: Context<unknown>, partition: number) {
   const data = ctx.data as Samples;
   const { blocks, spill } = data;
@@ -62,7 +62,7 @@ function* entriesOf(ctx: Context<unknown>, partition: number) {
   }
 }
 
-/** Writes a partition's share of the file's columns, with zeros for columns that occur in no row. */
+/** Scatters this partition's share of the weights to the original columns. Columns that do not occur get zeros. */
 function widen(ctx: Context<Task>, partition: number): void {
   const { arena, kernels, options, partitions } = ctx;
   const { before, list, weights = [] } = options;
@@ -97,7 +97,7 @@ export const occurringColumns = defineProgram<Task, PartitionWork, null>({
 
 const wordsOf = (columns: number): number => Math.ceil(columns / 32);
 
-/** Tensors of a model that have a row for each column: their names, with the length of a row. */
+/** Finds the model's tensors that have one row per column, and maps their names to their row lengths. */
 function widthsOf(state: (stored: Stored) => void, facts: TrainedModel['facts']) {
   const [one, two] = [1, 2].map((features) => tensorsOf(state, { ...facts, features }, {}));
   return new Map(
@@ -108,7 +108,8 @@ function widthsOf(state: (stored: Stored) => void, facts: TrainedModel['facts'])
 }
 
 /**
- * Numbers the columns that occur on any host, or have a weight in the first model. Undefined: nearly all columns occur.
+ * Renumbers the columns that occur on any host, or have a nonzero weight in the warm-start model. Returns undefined if
+ * more than `shareMax` of the columns qualify.
  */
 async function numberColumns(
   session: Session,
@@ -143,7 +144,7 @@ async function numberColumns(
   return { marks, before, list, count };
 }
 
-/** The first model, reduced to the columns that occur. */
+/** The warm-start model, reduced to the columns that occur. */
 function narrowed(
   { host }: Session,
   from: TrainedModel,
@@ -159,7 +160,7 @@ function narrowed(
   return { ...from, facts: { ...from.facts, features: count }, tensors: from.tensors.map(narrow) };
 }
 
-/** Wraps `train` of a model whose tensors `state` names. `keepsAll`: true for options that need all columns. */
+/** Wraps `train` to use occurring columns only. `state` declares the tensors. `keepsAll`: the options forbid this. */
 export function onOccurring<Values>(
   train: Train<Values>,
   state: (stored: Stored) => void,
@@ -206,8 +207,8 @@ export function onOccurring<Values>(
 }
 
 /**
- * Wraps `needs` of a model that trains on occurring columns. Their number is taken to be that of entries in random
- * columns. Common columns make it lower; where it is higher, a full host asks for more processes.
+ * Wraps `needs` of a model that trains on occurring columns. Their count is estimated as if the entries fell into
+ * random columns; skewed data has fewer. If the estimate is too low, the host fills up and asks for more processes.
  */
 export function needingOccurring<Values>(
   needs: (sketched: Sketched, options: Values) => number,

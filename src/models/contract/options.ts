@@ -13,7 +13,7 @@ export type OptionSpec = {
   /** The minimum itself is not allowed. */
   readonly exclusive?: boolean;
   readonly maximum?: number;
-  /** For an integer: the word `auto`, or a share of 1, is valid, too. */
+  /** Another value that an integer option accepts: the word `auto`, or a fraction between 0 and 1. */
   readonly or?: 'auto' | 'share';
   /** Placeholder of the value in help: FILE, DIR, … */
   readonly placeholder?: string;
@@ -87,7 +87,7 @@ export function flag(help: string, usual: boolean): Option<boolean> {
   return { type: 'boolean', help, default: usual };
 }
 
-/** A flag that is true if columns are scaled to count alike: src/jobs/alike.ts has the default of the command line. */
+/** A flag for scaling columns to the same spread. Its command-line default is set in src/jobs/alike.ts. */
 export function alikeFlag(help: string): Option<boolean> {
   return { ...flag(help, false), defaultText: 'no; on the command line yes for tables' };
 }
@@ -130,7 +130,7 @@ export const largestGap = (usual: number) =>
     min: 0,
   });
 
-/** Options of a model as arguments in programs. */
+/** The options of a model as the TypeScript API takes them: camelCase, all optional. */
 export type Settings<M extends { readonly table: OptionTable }> = {
   readonly [Name in keyof M['table']]?: NonNullable<M['table'][Name]['default']>;
 };
@@ -155,7 +155,7 @@ export function defaultsOf(specs: readonly OptionSpec[]): ModelOptions {
   return Object.fromEntries(fixed);
 }
 
-/** Values of all options of a model: the given ones, by their names on the command line, and defaults for the others. */
+/** The values of all options of a model, with defaults filled in. `given` is keyed by command-line names. */
 export function valuesOf<O extends OptionTable>(table: O, given: ModelOptions): ValuesOf<O> {
   const values = Object.entries(table).map(([name, option]) => {
     return [name, given[onCommandLine(name)] ?? option.default] as const;
@@ -184,10 +184,10 @@ export type PathPoint = {
   readonly standardError?: number;
 };
 
-/** A λ path, from the largest λ on, and the index of the chosen one. */
+/** A λ path, largest λ first, and the index of the chosen one. */
 export type Path = { readonly values: readonly PathPoint[]; readonly chosen: number };
 
-/** Values of an option that a training has tried, in their order: the larger the score, the better. */
+/** The values that a training tried for an option, in order, with their scores. A larger score is better. */
 export type Tried = {
   readonly option: string;
   /** Name of the score. */

@@ -1,6 +1,6 @@
-// The weights of a large model in several files, called parts. Each host writes the rows that it has, from their
-// place in memory; rank 0 also writes the rows of hosts that do not see the folder. The card, which names the parts,
-// is written last: only then is the model complete.
+// Saves the weights of a large model in several files, called parts. Each host writes its own rows straight from
+// memory. Rank 0 also writes the rows of hosts that cannot access the folder. The card lists the parts and is written
+// last: only then is the model complete.
 //
 //   weights-1f….safetensors   vectors: rows 0 … 3,999,743           by rank 0, with the tensors that every host has
 //   weights-7c….safetensors   vectors: rows 3,999,744 …             by rank 1
@@ -30,7 +30,7 @@ type Planned = {
   readonly isCollected: boolean;
 };
 
-/** Facts about a host for the other hosts: its rows of each tensor, and whether it can write parts. */
+/** Sent by each host to the others: its row range of each tensor, and whether it can write parts. */
 type Member = { readonly own: readonly (Range | null)[]; readonly writes: boolean };
 
 /**
@@ -50,7 +50,7 @@ function cut({ rows, rowBytes }: ReturnType<typeof sizeOf>, own: Range): readonl
   });
 }
 
-/** Distributes the rows of all tensors over files: all hosts come to the same plan. */
+/** Assigns the rows of all tensors to files. Every host computes the same plan. */
 function planParts(tensors: readonly Tensor[], members: readonly Member[]): readonly Planned[] {
   const parts: (Planned & { readonly slices: Slice[]; bytes: number })[] = [];
   const add = (slice: Slice, kind: Pick<Planned, 'by' | 'isCollected'>) => {
@@ -80,7 +80,7 @@ function planParts(tensors: readonly Tensor[], members: readonly Member[]): read
   return parts;
 }
 
-/** The last block of each slice that has rows of other hosts, too, collected on the host that writes the slice. */
+/** The last block of a slice may include rows of other hosts. Gathers each such block on the host that writes it. */
 async function collectEnds(
   crew: Crew,
   tensors: readonly Tensor[],
@@ -132,7 +132,7 @@ function headOf(slices: readonly Slice[]): Uint8Array {
   return headerOf(tensors, { [placesKey]: JSON.stringify(Object.fromEntries(places)) });
 }
 
-/** Writes a part on its host; the others send their rows. */
+/** Writes a part on the host `part.by`. Other hosts only send their rows. */
 async function writePart(
   crew: Crew,
   part: Planned,

@@ -11,19 +11,19 @@ export type Beside = { readonly name: string; readonly of: (row: number) => stri
 export type ClassPredictions = {
   readonly kind: 'classes';
   readonly classes: readonly string[];
-  /** Number of the class of interest, or −1. */
+  /** Index of the class of interest, or −1. */
   readonly wanted?: number;
   readonly best: Int32Array;
   /** Rows × classes, row-major; absent if not requested. */
   readonly probabilities?: Float32Array;
-  /** Lower bound of probabilities in logarithms; for a forest, half a vote. */
+  /** Floor for probabilities when their logarithm is taken. For a forest it is half a vote. */
   readonly least?: number;
   /** Scores that are not probabilities: the larger, the likelier. */
   readonly scores?: Float32Array;
   readonly beside?: readonly Beside[];
 };
 
-/** Prediction intervals of the rows, each of which holds `percent` of new rows. */
+/** A prediction interval for each row. `percent` is the intended coverage. */
 export type Ends = {
   readonly percent: number;
   readonly low: Float64Array;
@@ -59,7 +59,7 @@ export type TopicPredictions = {
 /** A few numbers for each row, row-major. */
 export type CodePredictions = {
   readonly kind: 'codes';
-  /** Common name of the columns, which their index follows: `component` 0, 1, …; `code` when absent. */
+  /** Prefix of the column names, such as `component`; the column's index is appended. Default `code`. */
   readonly name?: string;
   readonly columns: number;
   /** Names of all columns, in place of `name`. */

@@ -1,5 +1,5 @@
-// Saved models at addresses: a folder of a bucket or a web server with the files of a saved model. They are written
-// to a bucket in the order of saved.ts, so that readers find the old model or the new one.
+// Saved models at URLs: a folder in a bucket or on a web server. Files are uploaded to a bucket in the same order as
+// saved.ts writes them, so that readers always find a complete model, old or new.
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SystemError, toFault } from '../../base/errors.ts';
@@ -18,7 +18,7 @@ import { arrivingName, cardName, weightsName } from './model-folder.ts';
 import type { ModelFolder, ModelPlace, WeightsPlace } from './model-folder.ts';
 import type { Crew } from './windows.ts';
 
-/** Copies the model at `address` to a folder for `read`. @throws ERR_CHECKPOINT */
+/** Downloads the model at `address` to a temporary folder, and calls `read` on it. @throws ERR_CHECKPOINT */
 export async function withModelAt<T>(
   address: string,
   read: (folder: string) => Promise<T>,
@@ -29,7 +29,7 @@ export async function withModelAt<T>(
       const text = await readFile(await fetchFile(address, cardName, folder), 'utf8');
       const { card } = parseCard(`${address}/${cardName}`, text);
       for (const { file } of card.parts ?? []) await fetchFile(address, file, folder);
-      // New weights lie under the name with their hash until they replace the old weights.
+      // New weights keep their temporary name, which contains their hash, until they replace the old weights.
       await (card.parts ??
         fetchFile(address, arrivingName(card.modelHash), folder).catch(async () => {
           await rm(join(folder, arrivingName(card.modelHash)), { force: true });
@@ -78,8 +78,8 @@ async function namedAt(address: string): Promise<readonly string[]> {
 }
 
 /**
- * A folder of a bucket; files go there by way of `path` on this machine, one after the other. `sent` has the names of
- * those that are there.
+ * A bucket folder as destination. Each file is written to the local file `path`, then uploaded, one at a time. `sent`
+ * collects the names of the uploaded files.
  */
 export const placeAt = (
   address: string,
@@ -109,13 +109,13 @@ export async function withBucket<T>(
   const writes = rank === 0 || (await reserveAddress(address).catch(() => undefined));
   if (writes === undefined) return save(undefined);
   const sent: string[] = [];
-  // Files stay if the permission to delete is missing; they do no harm.
+  // Without delete permission the old files stay, which is harmless.
   const removeAllBut = (named: readonly string[], names: readonly string[]) => {
     const old = [...new Set(names)].filter((name) => !named.includes(name));
     return Promise.allSettled(old.map((name) => removeFile(address, name)));
   };
   return withOwnFolder(async (folder) => {
-    // All parts are written to this file before they are sent, one after the other.
+    // Each part in turn is staged in the file `weights` before its upload.
     const [weights, card] = [join(folder, weightsName), join(folder, cardName)];
     const place: ModelPlace = {
       ...placeAt(address, { path: weights, what: `--out ${address}` }, sent),
@@ -123,7 +123,7 @@ export async function withBucket<T>(
         const before = await namedAt(address);
         await writeFile(card, text);
         await sendFile(address, cardName, card);
-        // The new model is complete. Weights that cannot be sent again keep the name with their hash.
+        // The new model is complete. If the upload under the final name fails, the weights keep their temporary name.
         const rename = () =>
           sendFile(address, weightsName, weights).then(
             () => weightsName,

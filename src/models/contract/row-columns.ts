@@ -1,4 +1,4 @@
-// Columns that describe the rows and are no features, such as the weight of each row, or its exposure. Models do not
+// Columns that describe the rows but are not features, such as a row's weight or exposure. Models do not
 // learn from them, and later files may lack them.
 import { SystemError } from '../../base/errors.ts';
 import type { Samples } from '../../data/dataset.ts';
@@ -48,8 +48,8 @@ export function rowColumn(
 }
 
 /**
- * Message about the first value that is missing, infinite, below 0, or 0 where `zero` is false; undefined: all are
- * valid.
+ * The error message for the first invalid value, or undefined if all are valid. Invalid means missing, infinite or
+ * negative. 0 is valid only if `zero` is true.
  */
 export function wrongNumber(
   { first }: Pick<Samples, 'first'>,
@@ -74,7 +74,7 @@ export function exposuresOf(arena: Arena, data: Samples, column: number): Float3
   return columnOf(arena, localSamples(data), column).map((x) => (x > 0 ? x : 1));
 }
 
-/** Copies numbers of rows into the host's memory; returns their place. */
+/** Copies per-row values into the host's memory, and returns their address. */
 export function placed(arena: Arena, values: Float32Array): number {
   const at = arena.allocate(values.byteLength + 16);
   arena.f32.set(values, at / 4);
@@ -94,7 +94,7 @@ export function withAside(
   return { schema: { ...schema, features } };
 }
 
-/** A weight for each class, by its number of rows, such that all classes weigh the same. */
+/** Class weights inversely proportional to the row counts, so that all classes have the same total weight. */
 export function balancedWeights(counts: ArrayLike<number>): Float32Array {
   const all = Array.from(counts);
   const rows = all.reduce((sum, count) => sum + count, 0);

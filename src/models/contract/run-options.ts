@@ -1,4 +1,4 @@
-// Options of the training of any model, for the command line and the library.
+// Training options common to all models, for the command line and the library.
 import { choice, integer, number, specsOf, type OptionSpec } from './options.ts';
 
 export const runTable = {

@@ -19,7 +19,7 @@ export type Ask = {
   readonly data: Dataset;
   readonly options: unknown;
   readonly partitions: number;
-  /** Place of the user's kernels; absent if there are none. */
+  /** Location of the user's kernels; absent if there are none. */
   readonly userKernels?: string | undefined;
   /** Approximate nanoseconds of a step on one thread, for `workersFor`; default: a few for each entry of the data. */
   readonly stepNs?: number;
@@ -52,7 +52,7 @@ export const hasEndedEarly = ({ host, world }: Session): Promise<boolean> =>
     return (await talk.exchange(host.endedBy !== undefined))[0] === true;
   });
 
-/** Passes, tolerance and partitions of a training, with defaults for what its request leaves open. */
+/** Passes, tolerance and partitions of a training: from the request, or else the defaults. */
 export const limitsOf = (
   { world }: Session,
   {
@@ -67,7 +67,7 @@ export const limitsOf = (
   partitions,
 });
 
-/** The end of a solver that stops at a gap of `tolerance`. */
+/** The convergence fields of an outcome, for a solver that stops when `gap` ≤ `tolerance`. */
 export const endedBy = (gap: number, { tolerance }: { readonly tolerance: number }) => ({
   tolerance,
   converged: gap <= tolerance,
@@ -136,7 +136,7 @@ export function run(session: Session, program: AnyProgram, ask: Ask): Promise<Ru
   return start(session, program, ask, false);
 }
 
-/** Number of partitions on one host: more than machines have cores. */
+/** Default number of partitions for a run on one host. It exceeds the core count of most machines. */
 const partitionsHere = 64;
 
 /** Runs a program on this host alone, over its part of the data. */

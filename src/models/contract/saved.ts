@@ -60,7 +60,7 @@ async function withFolder<T>(
     ...placeIn(directory, what),
     async complete(card, { modelHash, parts }) {
       await writeWhole(at(cardName), what, [card]);
-      // Renaming may fail while a reader has the old weights open: then the new weights keep the name with their hash.
+      // Renaming may fail while a reader has the old weights open. The new weights then keep their temporary name.
       const named = at(arrivingName(modelHash));
       if (parts === undefined) await replaceFile(named, at(weightsName)).catch(() => undefined);
       await tidy(directory).catch(() => undefined);
@@ -77,8 +77,8 @@ async function withFolder<T>(
 
 /**
  * Saves a model, replaces an older one at `path`, and returns the hash. `world`: the hosts of the job. If the model
- * is distributed over them, all of them call this function, and rank 0 gets the hash. @throws ERR_CONFIG, ERR_LIMIT,
- * on all hosts; the older model then stays
+ * is distributed over them, all of them call this function, and rank 0 gets the hash.
+ * @throws ERR_CONFIG or ERR_LIMIT, on all hosts; the older model then stays
  */
 export const saveModel = (
   path: string,
@@ -115,7 +115,7 @@ export type LoadedModel = Card & { readonly trained: TrainedModel };
 
 type Reading = {
   readonly arena: Arena;
-  /** True for tensors that stay in their files, from which single rows are read. `all`: all tensors of the model. */
+  /** True if a tensor stays on disk and its rows are read on demand. `all`: all tensors of the model. */
   readonly stays: (tensor: Tensor, all: readonly Tensor[]) => boolean;
 };
 
@@ -155,7 +155,7 @@ async function readWeights(
   }
 }
 
-/** The large tensors that stay in their files, from which single rows are read: all, none, or the named ones. */
+/** Selects the large tensors that stay on disk and are read row by row: all, none, or the named ones. */
 type Staying = boolean | readonly string[];
 export type ReadsRows = (found: Card) => Staying | Promise<Staying>;
 

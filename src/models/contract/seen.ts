@@ -9,7 +9,7 @@ import type { Session } from './model.ts';
 import { visitHere, visitSome, type SomeRow } from './some-rows.ts';
 import type { Seen } from '../explain/fields.ts';
 
-/** Most columns with statistics: with more, statistics would be the largest part of a model. */
+/** Wider data gets no statistics: they would be the largest part of the saved model. */
 const columnsMax = 5_000;
 
 /** Sums for each column, and for each column in each class. The latter are empty if there would be too many. */
@@ -17,7 +17,7 @@ type Sums = Readonly<
   Record<'counts' | 'sums' | 'squares' | 'least' | 'most' | 'classRows' | 'classSums', Float64Array>
 >;
 
-/** A function for a single row, since V8 compiles it after some rows, but a loop over all rows only later. */
+/** A separate function per row, because V8 optimises it much sooner than it would one long loop over all rows. */
 function addRow(all: Sums, row: SomeRow, label: number): void {
   const { counts, sums, squares, least, most, classRows, classSums } = all;
   const { cells, from, count, scale, columns } = row;
@@ -42,18 +42,18 @@ const adding =
   (row: SomeRow) =>
     addRow(all, row, i32[row.target]!);
 
-/** Most cells that are read, which takes some milliseconds. */
+/** Maximum number of cells sampled for the statistics. Reading them takes a few milliseconds. */
 const cellsMax = 1_000_000;
 
 const stepOf = ({ rows, columns }: Samples): number =>
   Math.max(1, Math.ceil((rows * columns) / cellsMax));
 
-/** Rounds x to 7 digits. */
+/** Rounds x to 7 significant digits. */
 function rounded(x: number): number {
   if (x === 0) return 0;
   const digits = 6 - Math.floor(Math.log10(Math.abs(x)));
   const scaled = x * 10 ** digits;
-  // Fast, unless scaling itself would round, or x is nearly halfway between two results: then toPrecision decides.
+  // Falls back to the slow toPrecision if the power of ten is inexact, or if x is nearly halfway between two results.
   const isClear = digits >= 0 && digits <= 22 && Math.abs((Math.abs(scaled) % 1) - 0.5) > 1e-6;
   return isClear ? Math.round(scaled) / 10 ** digits : Number(x.toPrecision(7));
 }
@@ -75,7 +75,7 @@ function openSums({ columns, classes }: Pick<Samples, 'columns' | 'classes'>): S
 function summary(data: Samples, rows: number, of: Sums): Seen | undefined {
   const { counts, sums, squares, least, most, classRows, classSums } = of;
   if (rows === 0) return undefined;
-  // Sparse rows leave zeros out, which count as known.
+  // The implicit zeros of sparse rows count as known values.
   const known = (column: number) => (data.storage === 'csr' ? rows : Math.max(1, counts[column]!));
   const isFull = (column: number) => counts[column]! === known(column);
   const end = (x: number, column: number, pick: typeof Math.min) =>

@@ -7,9 +7,9 @@ import type { Arena } from '../../memory/arena.ts';
 import type { Session } from './model.ts';
 import { rowsHere } from '../rows.ts';
 
-/** The numbers of a row; sparse rows also have their columns. */
+/** The values of a row. Sparse rows also have their column indices. */
 export type SomeRow = {
-  /** Number of the row among the rows of this host. */
+  /** Index of the row among this host's rows. */
   readonly place: number;
   readonly cells: Uint8Array | Float32Array;
   readonly from: number;
@@ -68,7 +68,7 @@ function rowAt(arena: Arena, { storage, columns, scale }: Samples, entry: number
   };
 }
 
-/** Visits rows in a file, which are read a block at a time, or singly. The event loop runs after each. */
+/** Visits spilled rows, read a block at a time or singly. Yields to the event loop after each read. */
 async function visitInFile(
   { host }: Session,
   data: Samples,

@@ -1,5 +1,5 @@
-// The content of a saved model: a model states its facts, its tensors and their rules once. From that follow the
-// saved tensors, and the check of cards without a checksum, which earlier versions wrote.
+// The content of a saved model. Each model declares its facts, its tensors and their rules once. That declaration gives
+// both the list of tensors to save, and the validation of cards without a checksum, which older versions wrote.
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Arena } from '../../memory/arena.ts';
@@ -10,7 +10,7 @@ export type Stored = {
   check(holds: boolean, rule: string): void;
   /** A fact that is a finite number. */
   number(name: string): number;
-  /** A fact that is an integer from `least` on. */
+  /** A fact that is an integer ≥ `least`. */
   count(name: string, least: number): number;
   flag(name: string): boolean;
   /** A fact without a check, for the model's own rules; undefined if it is missing. */
@@ -22,7 +22,7 @@ export type Stored = {
   numbers(name: string): readonly number[];
   /** A tensor of finite numbers. */
   floats(name: string, shape: readonly number[]): void;
-  /** A tensor of integers from `least` to below `end`. */
+  /** A tensor of integers in [least, end). */
   integers(name: string, length: number, range: readonly [least: number, end: number]): void;
   /** A tensor of integers without a check of its values, for the model's own rules. */
   cells(name: string, shape: readonly number[]): Int32Array;
@@ -46,7 +46,7 @@ export function checkStored(
   const used = new Set<string>();
   const check = (holds: boolean, rule: string) => (holds ? undefined : refuse(directory, rule));
   const find = (name: string) => tensors.find((tensor) => tensor.name === name);
-  /** First and last cell of a tensor. */
+  /** Checks a tensor's type and shape, and returns its start and end as indices of 4-byte cells. */
   const place = (name: string, shape: readonly number[], wanted: 'F32' | 'I32') => {
     const { type = wanted, shape: found, at = 0 } = find(name) ?? {};
     const right = type === wanted && String(found) === String(shape);
@@ -110,7 +110,7 @@ const needsShapes = (name: string) => {
   assert(false, `a model gives the shape of "${name}" itself, for values decide it`);
 };
 
-/** The tensors that a model states, at `places`. They come from the run itself, so their values are not checked. */
+/** The tensors that `state` declares, at the addresses `places`. Their values come from a run and are not checked. */
 export function tensorsOf(
   state: (stored: Stored) => void,
   facts: TrainedModel['facts'],

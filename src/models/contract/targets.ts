@@ -1,7 +1,7 @@
 // A model of several targets contains an ordinary model for each target:
 //
 //   facts     { …facts that are equal for all targets, targets: [{ name, facts }, …] }
-//   tensors   0.nodes, 1.nodes … of one target; means … of all targets
+//   tensors   0.nodes, 1.nodes … with a prefix: one target's own; means … without a prefix: shared by all targets
 import { refuse, SystemError } from '../../base/errors.ts';
 import type { Schema } from '../../data/table/schema.ts';
 import { schemaFor } from '../../data/targets.ts';
@@ -9,7 +9,7 @@ import { schemaFor } from '../../data/targets.ts';
 type Facts = Readonly<Record<string, unknown>>;
 type Own = { readonly name: string; readonly facts: Facts };
 
-/** A model, in the memory of a host or as files have it. */
+/** A model with any representation of tensors: in a host's memory, or as read from files. */
 type Holder<T> = { readonly model: string; readonly facts: Facts; readonly tensors: readonly T[] };
 type Named = { readonly name: string };
 
@@ -60,7 +60,7 @@ export function modelIn<T extends Named>(trained: Holder<T>, name: string): OneO
   refuse(`the model predicts ${names}: --label names one of them${got}`);
 }
 
-/** Facts and tensors of a model that contains all the given models. Tensors at the same place are stored once. */
+/** Merges per-target models into one set of facts and tensors. A tensor that all of them share is stored once. */
 export function holding<T extends Named & { readonly at: number }>(
   models: readonly OneOf<T>[],
 ): Pick<Holder<T>, 'facts' | 'tensors'> {

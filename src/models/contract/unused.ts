@@ -1,4 +1,4 @@
-// Options without effect in a training: users who give them are told.
+// Warns users about options that they gave but that have no effect.
 import type { Dataset } from '../../data/dataset.ts';
 import type { ModelOptions } from './options.ts';
 
@@ -6,8 +6,8 @@ import type { ModelOptions } from './options.ts';
 export const runSettings = ['consistency', 'staleness', 'tolerance', 'passes', 'audit'] as const;
 
 /**
- * Options, each with the reason why it has no effect, as a phrase after "lasso ignores --folds"; false: the option has
- * an effect.
+ * Maps options to the reason why they have no effect, worded to follow "lasso ignores --folds". `false` means that the
+ * option has an effect.
  */
 export type Unused<Names extends PropertyKey> = {
   readonly [Name in Names | (typeof runSettings)[number]]?: string | false;
@@ -37,7 +37,7 @@ export const readingOptions: Readonly<Record<Dataset['kind'], readonly string[]>
   ratings: ['user', 'item', 'rating'],
   corpus: [...texts, 'max-df', 'min-length', 'phrases', 'vocabulary'],
 };
-/** Options for reading data whose values the training of a saved model has settled. */
+/** Reading options that are fixed at training time, and so have no effect with a saved model. */
 const decided = [
   'drop',
   'columns',
@@ -54,7 +54,7 @@ const decided = [
 ];
 const learnsFrom = { samples: 'rows', ratings: 'ratings', corpus: 'documents' };
 
-/** The reason why options for data of other kinds have no effect. */
+/** Marks the reading options for other kinds of data as unused. */
 function otherData(input: Dataset['kind']): Unused<string> {
   const why = `because it learns from ${learnsFrom[input]}`;
   const own = new Set(readingOptions[input]);
@@ -82,7 +82,7 @@ type Model<Data> = {
   unused?(options: ModelOptions, data: Data): Unused<string>;
 };
 
-/** `--a, --b and --c` */
+/** Formats option names as `--a, --b and --c`. */
 export const listed = (names: readonly string[]) =>
   names
     .map((name) => `--${name}`)
@@ -96,7 +96,7 @@ function linesOf(model: string, idle: Iterable<readonly [name: string, why: stri
   return Array.from(reasons, ([why, names]) => `${model} ignores ${listed(names)} ${why}`);
 }
 
-/** Warnings of options for reading data that have no effect with a saved model. `typed`: names of given options. */
+/** Warnings about reading options that have no effect with a saved model. `typed`: names of the given options. */
 export function unusedWith(
   { name, input }: Pick<Model<never>, 'name' | 'input'>,
   typed: readonly string[],
@@ -113,7 +113,7 @@ export function unusedWith(
   );
 }
 
-/** Warnings of options that have no effect in a training. */
+/** Warnings about options that have no effect in a training. */
 export function unusedLines<Data extends Dataset>(
   model: Model<Data>,
   { data, typed, options, consistency }: Given<Data>,

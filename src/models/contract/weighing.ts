@@ -2,7 +2,8 @@
 // and a row of weight 0 not at all. Kernels read them from Samples.weights. Where the objective is a mean, the
 // weights are scaled to a mean of 1.
 //
-//   --weights COLUMN   the weight of each row; --exposure COLUMN   its offset, ln of the exposure
+//   --weights COLUMN   the weight of each row
+//   --exposure COLUMN  the exposure of each row; its logarithm is the row's offset
 //   --class-weight     balanced: each class has the same total weight
 //
 // Both columns are set to 0 while the model is trained, so that nothing is learnt from them.
@@ -26,7 +27,7 @@ export const classWeightOption = {
   classWeight: choice('balanced: rare classes count as much as common ones', ['none', 'balanced']),
 };
 
-/** The reason why rows must stay in memory. */
+/** The reason that `mustNotSpill` gives with --weights. */
 export const weightsInMemory = '--weights keeps rows';
 
 type Values = {
@@ -91,7 +92,7 @@ async function weightsOf(session: Session, data: Samples, own: Float32Array | un
   return { weights, sum };
 }
 
-/** The way in which a model counts rows by their weights. */
+/** How a model applies row weights. */
 export type Weighed = {
   /** --class-weight is handled here: the model has no implementation of its own. */
   readonly byClass?: boolean;

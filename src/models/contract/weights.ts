@@ -1,4 +1,4 @@
-// The weights of a model as the bytes of its files, and their hash. Also runs in browsers; saved.ts has the folder.
+// Serialises and hashes a model's weights. This also runs in browsers; the file system code is in saved.ts.
 import { limits } from '../../base/limits.ts';
 import { together } from '../../base/together.ts';
 import { soloWorld, type World } from '../../base/world.ts';
@@ -24,7 +24,7 @@ export function viewOf(
   return (type === 'I32' ? arena.i32 : arena.f32).subarray(at / 4, at / 4 + count);
 }
 
-/** The hosts that save a model: all hosts of the job if the model is spread over them, else this host. */
+/** Calls `save` with the hosts that save the model: all hosts if it is spread over them, else only this one. */
 export function withCrew<T>(
   arena: Arena,
   trained: TrainedModel,

@@ -1,4 +1,4 @@
-// The rows of a model's tensors as bytes, a range of rows at a time, wherever they lie: all on rank 0, or distributed
+// Reads a model's tensors as bytes, one range of rows at a time. The rows may all be on rank 0, or be distributed
 // over the hosts. Hosts that save a model together ask for the same ranges in the same order.
 //
 //   rank 0     rows 0 … 4 ─┐
@@ -64,7 +64,7 @@ export function joined(found: readonly Rows[], tensor: Tensor, { first, last }: 
   return whole;
 }
 
-/** Copies rows of `width` words to their places. They are too short for a call each. */
+/** Scatters rows of `width` words to the row indices in `list`. The rows are too short for one `set` call each. */
 function placeRows(
   whole: Uint8Array,
   list: Int32Array,
@@ -89,7 +89,7 @@ export async function* collected(crew: Crew, tensor: Tensor): AsyncGenerator<Uin
   }
 }
 
-/** Places of all rows of a tensor on this host, as ranges of consecutive rows. */
+/** Addresses of all rows of a tensor on this host, as ranges of consecutive rows. */
 export function* runsOf(tensor: Tensor): Generator<Range & { readonly at: number }> {
   const { lay } = tensor;
   if (lay === undefined) yield { first: 0, last: sizeOf(tensor).rows, at: tensor.at };

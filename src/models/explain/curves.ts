@@ -1,5 +1,5 @@
-// Partial dependence: the mean score of some rows when all of them have the same value in a column, and keep their
-// other values (Friedman 2001, section 8.2).
+// Partial dependence: the mean score of a sample of rows when one column is set to a fixed value and the others are
+// left unchanged (Friedman 2001, section 8.2).
 import type { Samples } from '../../data/dataset.ts';
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
@@ -15,10 +15,10 @@ export type Explained = {
   readonly model: Model<Samples>;
   readonly trained: TrainedModel;
 };
-/** The model, and the class whose score is explained; 0 for numbers. `isLate`: there is no time left. */
+/** `one`: index of the class whose score is explained, 0 for regression. `isLate`: true once the time is up. */
 export type Asked = Explained & { readonly one: number; isLate(): boolean };
 
-/** Number of points in the curve of a number; most points for categories, from the most frequent one on. */
+/** Maximum points in the curve of a numeric column, and of a categorical one (most frequent categories first). */
 const numbersShown = 10;
 const categoriesShown = 20;
 /** Number of rows whose scores are averaged for a point of a curve. */
@@ -31,8 +31,8 @@ export const meanOf = (values: ArrayLike<number>) => {
 };
 
 /**
- * Score of each row: the predicted number, or the probability of class `one`; for classifiers without probabilities
- * the distance of the class from the others.
+ * Score of each row: the predicted number, or the probability of class `one`. For classifiers without probabilities
+ * it is the margin of that class over the others.
  */
 export async function scoresOf(
   { session, model, trained, one }: Omit<Asked, 'isLate'>,
@@ -61,7 +61,7 @@ export async function scoresOf(
   return all;
 }
 
-/** A value that a field gets in all rows. `cells`: its numbers, in the order of the field's columns. */
+/** A value to which a field is set in all rows. `cells`: its encoding, one number per column of the field. */
 type Given = { readonly at: string; readonly x?: number; readonly cells: readonly number[] };
 
 /** Values for the curve of a field. `cells`: the field's columns in the sample. */
@@ -137,7 +137,7 @@ export async function openCurves(asked: Asked, sample: Samples, unit: Unit) {
   return {
     /** The mean score of the rows. */
     mean: scoreOf(unit, meanOf(all.values)),
-    /** The mean score for some values of a field: for the values of the model's own curve, `own`, if there are any. */
+    /** The partial dependence curve of a field. It reuses the x values of the model's own curve `own`, if any. */
     async of(field: Field, own: readonly Point[]): Promise<readonly Point[]> {
       const { columns, feature } = field;
       const given = valuesOf(

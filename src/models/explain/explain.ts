@@ -1,5 +1,5 @@
 // Explains a model: the most important columns, their effects on the score, and the reasons for the prediction of a
-// row. Linear models and trees explain themselves; for other models, predictions of changed rows are compared.
+// row. Linear models and trees have their own explainers. Other models are explained by predicting perturbed rows.
 import { dirname, resolve } from 'node:path';
 import { refuse, SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
@@ -48,9 +48,8 @@ async function openRow({ session, model, trained }: Explained, data: Samples, nu
 type OpenRow = Awaited<ReturnType<typeof openRow>>;
 
 /**
- * The class whose score is explained: the requested class, else the model's class of interest, so that all
- * explanations are about the same class. Without a class of interest it is the class of the explained row, or the
- * last class.
+ * The class whose score is explained. In order of preference: the requested class, the model's class of interest (so
+ * that all explanations are about the same class), the predicted class of the explained row, the last class.
  */
 function classOf(
   { facts }: TrainedModel,
@@ -102,7 +101,7 @@ function sharesAt(
   return counts.map((count) => Number((count / rows.length).toPrecision(3)));
 }
 
-/** Checks whether a model without explanations of its own can be explained by these rows. @throws ERR_CONFIG */
+/** Checks that a model without its own explainer can be explained from these rows. @throws ERR_CONFIG */
 function checkAsked({ model, trained }: Explained, data: Samples | undefined): void {
   const { image, task } = trained.facts as ColumnFacts & { readonly task?: string };
   if (model.labels === 'none' || task === 'autoencoder') refuse(notExplained(trained));
@@ -115,7 +114,7 @@ function checkAsked({ model, trained }: Explained, data: Samples | undefined): v
   refuse(`${trained.model} can only be explained with rows: ${remedy}`);
 }
 
-/** Opens the model's own explanation of its columns, or an explanation by its predictions. */
+/** Opens the model's own explainer, or else one that works from its predictions. */
 async function openColumns(explained: Explained, { data, row: number, label }: Request) {
   const { session, model, trained } = explained;
   const started = performance.now();
@@ -137,7 +136,7 @@ async function openColumns(explained: Explained, { data, row: number, label }: R
   return { row, asked, sample, explainer: own ?? (await explainPredictions(asked, sample!)) };
 }
 
-/** The most important columns, at most `show`. `rows`: rows whose values are counted. */
+/** The most important columns, at most `show`. `rows`: the sample for the histogram of each curve. */
 async function columnsOf(
   explainer: Explainer,
   {
@@ -206,7 +205,7 @@ async function explainColumns(explained: Explained, request: Request): Promise<E
   };
 }
 
-/** Explains most models by their columns, clusters by their centres, and sums of a few vectors by these vectors. */
+/** Explains cluster models by their centres, factor models by their vectors, and all others by their columns. */
 async function explanationOf(explained: Explained, request: Request): Promise<Explanation> {
   const { session, model, trained } = explained;
   const { data, show: most = limits.clustersShown } = request;

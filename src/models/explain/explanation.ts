@@ -1,11 +1,11 @@
-// The explanation of a model as data, for the terminal, for JSON, and for the page; and what a model computes of it from
-// its own parameters.
+// The types of a model's explanation, shared by the terminal, JSON and the page. `Explainer` is the part that a model
+// computes from its own parameters.
 import type { Cluster, Factor } from '../contract/listings.ts';
 import type { Field } from './fields.ts';
 
 /** The score for a value of a column. */
 export type Point = {
-  /** The value as its file has it. */
+  /** The value as written in the data file. */
   readonly at: string;
   readonly score: number;
   /** Position of a number or date on the axis; absent for categories. */
@@ -14,11 +14,11 @@ export type Point = {
 
 export type ColumnExplained = {
   readonly name: string;
-  /** Share of the column in the effects of all columns: by the gains of splits in trees, else by changes of the score. */
+  /** The column's share of the total importance: by split gain for trees, otherwise by changes of the score. */
   readonly gain: number;
   /**
-   * Share of the column in what the predictions lose when columns are shuffled, one at a time, and half the width of
-   * its 95 % interval. Absent without labelled data.
+   * Permutation importance: the column's share of the total loss increase when each column is shuffled in turn.
+   * `margin` is half the width of its 95 % interval. Both are absent without labelled data.
    */
   readonly share?: number;
   readonly margin?: number;
@@ -29,7 +29,7 @@ export type ColumnExplained = {
   readonly shuffled?: number;
   /** True if the column may have no influence at all, or a tiny effect compared with other columns. */
   readonly minor?: true;
-  /** The mean score for each value of the column: numbers in ascending order, categories from the lowest score on. */
+  /** The mean score for each value of the column: numbers in ascending order, categories by ascending score. */
   readonly curve: readonly Point[];
   /** For each point of the curve, the share of the given rows whose value is nearest to it. */
   readonly rows?: readonly number[];
@@ -42,8 +42,8 @@ export type ColumnExplained = {
     readonly margin?: number;
   }[];
   /**
-   * For linear models: a typical change of the column, its effect on the score, and half the width of the effect's 95
-   * % interval. The relative uncertainty of the coefficient is the same.
+   * For linear models: a typical change of the column, its effect on the score, and half the width of the effect's
+   * 95 % interval. The relative uncertainty of the coefficient is the same.
    */
   readonly effect?: { readonly change: string; readonly adds: number; readonly margin?: number };
 };
@@ -79,12 +79,12 @@ export type Explanation = {
   readonly metric?: string;
   readonly quality?: number;
   readonly tried?: number;
-  /** Columns, from the most important one on. */
+  /** Columns, the most important first. */
   readonly columns: readonly ColumnExplained[];
   readonly row?: RowExplained;
   /** Present for models of clusters. */
   readonly clusters?: readonly Cluster[];
-  /** Present for models that compose rows of vectors; then `score` is the name of these vectors. */
+  /** Present for factor models. `score` is then the name of their vectors. */
   readonly factors?: readonly Factor[];
   /** File of the page. */
   readonly page?: string;
@@ -127,13 +127,13 @@ export type Explainer = {
   readonly unit: Unit;
   readonly mean: number;
   readonly intercept?: number;
-  /** Fields, from the one with the largest gain on. */
+  /** Fields, by descending gain. */
   readonly fields: readonly Weighed[];
   /** Effects of a field, for linear models. */
   effectsOf?(field: Weighed): Effects & { readonly minor: boolean };
   /** The curve of a field, if the model can compute it without rows. */
   curveOf?(field: Weighed): readonly Point[];
-  /** Contributions for a row, which has the numbers of the data. */
+  /** Contributions for one row, given as a dense array of its encoded values. */
   sharesOf(row: Float32Array): Shares | Promise<Shares>;
   /** True if contributions are estimated, by many predictions for each row. */
   readonly isSampled?: true;

@@ -1,4 +1,4 @@
-// Describes the vectors of which a model composes rows (directions, parts or atoms) by their largest columns.
+// Describes the vectors of a factor model (directions, parts or atoms) by the columns with the largest weights.
 import { tensorAt } from '../contract/begin.ts';
 import type { Factor } from '../contract/listings.ts';
 import type { Model, Session, TrainedModel } from '../contract/model.ts';
@@ -37,7 +37,7 @@ function largest(vector: Float32Array, count: number): readonly number[] {
   return found;
 }
 
-/** Describes at most `most` vectors, from the one with the largest share on. */
+/** Describes at most `most` vectors, the largest share first. */
 export function describeFactors(
   session: Session,
   model: Pick<Model<never>, 'factors'>,

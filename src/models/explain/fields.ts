@@ -4,11 +4,11 @@ import { dayText } from '../../base/day-text.ts';
 import { months } from '../../data/table/parts.ts';
 import type { FeatureColumn, Schema } from '../../data/table/schema.ts';
 
-/** Estimates from the training of a linear model, for a number or for one class. */
+/** Statistics from the training of a linear model, for the regression target or for one class. */
 export type Estimate = {
-  /** The mean prediction, in the unit in which people read it. */
+  /** The mean prediction in display units, such as a probability instead of log odds. */
   readonly mean: number;
-  /** Standard error of each column's weight; for categories, of the difference from the others. 0: there is no weight. */
+  /** Standard error of each column's weight (for a category: of its difference from the others). 0 if no weight. */
   readonly errors: readonly number[];
 };
 
@@ -21,7 +21,7 @@ export type ColumnFacts = {
   readonly base: number;
   readonly schema?: Schema;
   readonly seen?: Seen;
-  /** One estimate for numbers, and for two classes, where it is about the second class; otherwise one for each class. */
+  /** One estimate per class. Regression has a single one, and so do two classes (for the second class). */
   readonly estimates?: readonly Estimate[];
   readonly image?: ImageShape;
 };
@@ -69,14 +69,14 @@ export function fieldsOf(
 
 export const short = (x: number) => String(Number(x.toPrecision(4)));
 
-/** Formats a number of a column as its file has it. */
+/** Formats a column's value as the data file would write it. */
 export function valueText(feature: FeatureColumn | undefined, x: number): string {
   if (Number.isNaN(x)) return 'missing';
   const kind = feature?.kind;
   if (kind === 'code') return feature?.categories[x] ?? String(x);
   if (kind === 'truth') return x > 0.5 ? 'yes' : 'no';
   if (kind === 'date') return dayText(x);
-  // Trees have months and hours as numbers from 0.
+  // For trees, months and hours are encoded as zero-based numbers.
   if (feature?.part?.of === 'month') return months[Math.round(x)] ?? short(x);
   if (feature?.part?.of === 'hour') return `${Math.round(x)}:00`;
   const unit = kind === 'number' ? feature?.form?.unit : undefined;
@@ -105,7 +105,7 @@ export function subjectOf({ classes, schema }: ColumnFacts, one: number): string
   return label === '' ? `"${classes[one]}"` : `${label} = ${classes[one]}`;
 }
 
-/** Arrays with a number for each column of the data. */
+/** Statistics of the training data. Each array has one value per column. */
 export type Seen = {
   readonly means: readonly number[];
   readonly deviations: readonly number[];

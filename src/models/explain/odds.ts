@@ -1,11 +1,11 @@
-// The score of one class if a softmax converts the scores of all classes to probabilities: its log odds,
+// The log odds of one class k, when a softmax turns the scores z of all classes into probabilities:
 //
 //   f(z) = ln p_k / (1 − p_k) = z_k − ln Σ_{i≠k} exp z_i
 //
-// A change of another class's score changes the log odds, too, weighted by the share q_i of this class among the
-// others.
+// The score of another class i also affects these log odds. Its weight is q_i, the softmax probability of i among the
+// classes other than k.
 
-/** Logarithms of the classes' shares among all classes except `one`; for `one` itself, its log odds. */
+/** Returns ln q_i for each class other than `one`, and the log odds for `one` itself. */
 function besides(scores: readonly number[], one: number): readonly number[] {
   const others = scores.filter((_, k) => k !== one);
   const most = Math.max(...others);
@@ -35,8 +35,8 @@ export function factorsBetween(
 }
 
 /**
- * Weights of small changes of the scores, for many rows: with them, the change of f changes the rows' mean
- * probability as much as the scores do. Rows with an uncertain prediction count more.
+ * The gradient of f with respect to the scores, averaged over the rows with weights p (1 − p). So rows with uncertain
+ * predictions count more, and a small change of f moves the mean probability as much as the change of the scores does.
  */
 export function factorsOver(
   rows: readonly { readonly weight: number; readonly scores: readonly number[] }[],

@@ -1,5 +1,5 @@
-// Explains any model by its predictions for changed rows: by how much they change when a column is shuffled, and by
-// Shapley values of a row from random orders of its columns (Štrumbelj and Kononenko 2014).
+// Explains any model from its predictions alone. A column's importance is how much they change when it is shuffled. A
+// row's Shapley values are estimated from random orders of its columns (Štrumbelj and Kononenko 2014).
 import { createPrng } from '../../base/prng.ts';
 import type { Samples } from '../../data/dataset.ts';
 import { limits } from '../../base/limits.ts';
@@ -15,7 +15,7 @@ const rowsCompared = 300;
 export const notExplained = ({ model }: Pick<TrainedModel, 'model'>) =>
   `explain is for models that predict classes or numbers, and for clusters, got ${model}`;
 
-/** Estimates Shapley values: other rows are changed to the explained one, a field at a time. */
+/** Estimates Shapley values: turns random sample rows into the explained row, one field at a time. */
 async function estimateShares(
   asked: Asked,
   { sample, fields }: { readonly sample: Samples; readonly fields: readonly Field[] },

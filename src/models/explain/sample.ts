@@ -6,7 +6,7 @@ import { align } from '../../memory/address.ts';
 import type { Session } from '../contract/model.ts';
 import { openRows, storageCode, unpackBytes } from '../rows.ts';
 
-/** Number of the first rows that form whole groups: about `most`, but at least one group. */
+/** Length of the longest prefix of at most `most` rows that ends at a group boundary, but at least one group. */
 function wholeGroups(groups: Int32Array, most: number): number {
   let end = most;
   while (end > 0 && end < groups.length && groups[end] === groups[end - 1]) end -= 1;
@@ -40,12 +40,12 @@ export function denseRows(
   };
 }
 
-/** Copies at most `most` rows, at equal distances. */
+/** Copies at most `most` evenly spaced rows. */
 export function sampleRows({ host }: Session, data: Samples, most: number): Samples {
   const { arena, kernels } = host;
   const { columns, rows: all, groups } = data;
   const wanted = Math.max(1, Math.min(all, most));
-  // Groups stay complete if their rows are adjacent.
+  // Grouped data takes the first rows instead, which keeps groups of adjacent rows complete.
   const rows = groups === undefined ? wanted : wholeGroups(groups, wanted);
   const step = groups === undefined ? all / rows : 1;
   const sample = denseRows(host, data, rows);

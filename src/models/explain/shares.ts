@@ -9,12 +9,12 @@ import type { Session } from '../contract/model.ts';
 import { openRows, storageCode, unpackBytes } from '../rows.ts';
 import type { Explainer } from './explanation.ts';
 
-/** Number of rows that are written at once; between them the event loop runs. */
+/** Rows per write. The event loop runs between writes. */
 const rowsAtOnce = 16;
 
 const rounded = (x: number) => String(Number(x.toPrecision(6)));
 
-/** Names for the first columns, changed if the file has a column of the same name. */
+/** Appends underscores to an output column's name until it differs from all columns of the data. */
 const freeName = (name: string, taken: readonly string[]): string =>
   taken.includes(name) ? freeName(`${name}_`, taken) : name;
 

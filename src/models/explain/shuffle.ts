@@ -1,7 +1,7 @@
 // Importance by permutation (Breiman 2001): how much worse the predictions are when a column is shuffled. Accuracy
 // hardly changes if a class is rare, so columns are compared by the loss of each row:
 //
-//   classes    −ln of the probability of what is true: that the row is of the explained class, or that it is not
+//   classes    the binary log loss of the explained class against all others
 //   numbers    the loss with which the model was trained, else the squared error
 import type { Samples } from '../../data/dataset.ts';
 import { lossOfNumber } from '../../judging/losses.ts';
@@ -23,7 +23,7 @@ type Measured = {
   readonly losses: Float64Array;
 };
 
-/** `costs`: what shuffling the first fields costs, as many as there was time for. */
+/** `costs`: the loss increase from shuffling each field. It covers only the fields that there was time for. */
 export type Shuffled = NonNullable<Awaited<ReturnType<typeof shuffleFields>>>;
 
 function judgeClass(
@@ -33,7 +33,7 @@ function judgeClass(
 ): Measured {
   const cells = probabilities ?? scores;
   const known = [...truth.keys()].filter((row) => truth[row]! >= 0);
-  // Least probability in a logarithm: n rows cannot show that something is rarer than 1 in 2n.
+  // Floor for probabilities in the logarithm: n rows cannot show that something is rarer than 1 in 2n.
   const least = 0.5 / known.length;
   const losses = Float64Array.from(known, (row) => {
     const isOne = truth[row] === one;
@@ -86,7 +86,7 @@ function costOf({ metric, quality, losses }: Measured, tries: readonly Measured[
   const falls = tries.map((own) => sign * (quality - own.quality));
   const mean = meanOf(falls);
   const squares = falls.reduce((sum, fall) => sum + (fall - mean) ** 2, 0);
-  // The loss varies between rows and between shuffles: the larger of the two intervals counts.
+  // The loss varies between rows and between shuffles: the wider of the two intervals is used.
   const rows = losses.map((loss, row) => meanOf(tries.map((own) => own.losses[row]! - loss)));
   const means = tries.map((own) => meanOf(own.losses));
   return {
@@ -114,7 +114,7 @@ export async function shuffleFields(asked: Asked, sample: Samples, fields: reado
     found.push(costOf(whole, tries));
   }
   const together = found.reduce((sum, { loss }) => sum + Math.max(0, loss), 0);
-  // Losses smaller than their uncertainty become shares of the uncertainty: then no column gets a large share.
+  // The denominator is at least the largest margin, so that pure noise gives no column a large share.
   const all = found.reduce((most, { margin }) => Math.max(most, margin), together) || 1;
   const costs = found.map(({ loss, margin, shown }) => ({
     loss,

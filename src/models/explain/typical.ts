@@ -1,5 +1,5 @@
-// Rows as the training data may have had them, drawn from the statistics in a model: around the means of a class,
-// with independent columns.
+// Synthetic rows that resemble the training data, drawn from the statistics saved in a model. Each column is drawn
+// independently, around its mean in a class.
 import { createPrng } from '../../base/prng.ts';
 import type { Seen } from './fields.ts';
 
@@ -24,7 +24,7 @@ export function typicalRows({ means, deviations, least, ...seen }: Seen): readon
     if (flags[column]) return Number(prng.uniform() < mean);
     const [spread, above] = [spreads[column]!, mean - least[column]!];
     if (above > 1.5 * spread || above <= 0) return mean + spread * normal();
-    // Amounts with a lower limit near their mean have a long tail: log-normal, with the column's mean and deviation.
+    // A minimum close to the mean implies a long tail: draws from a log-normal with this mean and deviation.
     const square = Math.log(1 + (spread / above) ** 2);
     return least[column]! + above * Math.exp(Math.sqrt(square) * normal() - square / 2);
   };

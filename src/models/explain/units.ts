@@ -1,4 +1,4 @@
-// Scores, and the numbers that people read instead: probabilities for log odds, and the numbers behind logarithms.
+// Converts between scores and displayed values: log odds are shown as probabilities, and logarithms are exponentiated.
 import type { Unit } from './explanation.ts';
 
 export function shownAs(unit: Unit | undefined, score: number): number {
@@ -6,10 +6,10 @@ export function shownAs(unit: Unit | undefined, score: number): number {
   return unit === 'log odds' ? 1 / (1 + Math.exp(-score)) : score;
 }
 
-/** Least distance of a probability from 0 and 1, where its odds would be infinite. */
+/** Probabilities are clamped this far from 0 and 1, where the log odds would be infinite. */
 const leastChance = 1e-7;
 
-/** Converts a number that people read to its score. */
+/** The inverse of `shownAs`. */
 export function scoreOf(unit: Unit | undefined, shown: number): number {
   if (unit === 'logarithm') return Math.log(shown);
   if (unit !== 'log odds') return shown;
@@ -26,7 +26,7 @@ export const meanScore = (unit: Unit, rows: readonly Weighted[], shift = 0): num
     rows.reduce((sum, { weight, score }) => sum + weight * shownAs(unit, score + shift), 0),
   );
 
-/** The number that must be added to all scores of `from`, so that its mean prediction equals that of `to`. */
+/** The shift to add to all scores of `from` so that `from` and `to` have the same mean prediction. */
 export function shiftBetween(
   unit: Unit,
   from: readonly Weighted[],

@@ -4,7 +4,7 @@ import { countText, percent, short } from '../../judging/words.ts';
 import type { ColumnExplained, Explanation, Unit } from './explanation.ts';
 import { shownAs } from './units.ts';
 
-/** Formats a number in place of a score, with enough digits that numbers which differ by `step` look different. */
+/** Formats a displayed value (see `shownAs`), with enough digits to distinguish values that differ by `step`. */
 export const shownText = (unit: Unit | undefined, shown: number, step?: number): string =>
   unit === 'share' || unit === 'log odds' ? percent(shown) : short(shown, step);
 
@@ -14,7 +14,7 @@ export const scoreText = (unit: Unit | undefined, score: number, step?: number):
 /** True if contributions multiply: they are factors of the odds, or of the predicted number. */
 export const isFactor = (unit: Unit | undefined) => unit === 'log odds' || unit === 'logarithm';
 
-/** Formats a factor with two digits, and with one more near 1. */
+/** Formats exp(adds) with two significant digits, or three if it is near 1. */
 function factorText(adds: number): string {
   const factor = Math.exp(adds);
   return String(Number(factor.toPrecision(factor > 0.99 && factor < 1.1 ? 3 : 2)));

@@ -1,5 +1,5 @@
-// Products of rows, in any storage, with a matrix, and of the transposed rows with the results; a block of rows that
-// fits into a core's cache at a time:
+// Computes Z = X V and Xᵀ Z for rows X in any storage. It works on one block of rows at a time, sized to fit into a
+// core's cache:
 //
 //   eachBlock(ctx, rows, place, ({ count, z, times, collect }) => {
 //     times(matrix);      z: count × width f32 ← X V
@@ -18,13 +18,13 @@ import type { RowArguments } from '../map-rows.ts';
 type Tools = Pick<Context<unknown>, 'kernels'>;
 type Data = Pick<Samples, 'storage' | 'columns'>;
 
-/** Number of columns in memory for `count` vectors. */
+/** Padded width of a matrix that holds `count` vectors as columns. */
 export const widthFor = (count: number): number => align(count, 8);
 const lengthFor = (columns: number) => align(columns, 4);
 
-/** Numbers in a dense block: half a megabyte. */
+/** Floats in a dense block: half a megabyte. */
 const blockFloats = 1 << 17;
-/** Most rows in a call of `each`. */
+/** Maximum number of rows in one call of `each`. */
 const callRows = 512;
 
 function rowsOfBlock({ storage, columns }: Data): number {
@@ -55,7 +55,7 @@ function layout(data: Data, width: number) {
 
 export const productBytes = (data: Data, width: number): number => layout(data, width).end;
 
-/** Places of a matrix of d × width f32, and of its packed form, which products with dense rows read. */
+/** Addresses of a matrix of d × width f32, and of its packed form, which products with dense rows read. */
 export type Factor = { readonly V: number; readonly panels: number };
 
 export const factorBytes = ({ storage, columns }: Data, width: number) => ({
@@ -75,14 +75,14 @@ export function packFactor(
 }
 
 export type Block = {
-  /** Number of the block's first row within the call, and number of its rows. */
+  /** Index of the block's first row within the call, and the block's row count. */
   readonly first: number;
   readonly count: number;
-  /** Places of the block's rows as floats, 4-aligned, if they are dense, and of z. */
+  /** Addresses. `x`: the block's rows as f32, padded to a multiple of 4 (dense data only). `z`: the product X V. */
   readonly x: number;
   readonly z: number;
   times(factor: Factor): void;
-  /** Adds Xᵀ z to the sums. `z`: place of other rows to use instead, `width` f32 each. */
+  /** Adds Xᵀ z to the sums. The argument replaces z by other rows of `width` f32 each. */
   collect(z?: number): void;
   /** For dense rows: x ← x + z Vᵀ, with the packed form of Vᵀ. */
   add(panels: number): void;
@@ -90,9 +90,9 @@ export type Block = {
 
 export type Workspace = {
   readonly width: number;
-  /** Place of `productBytes` of private memory. */
+  /** Address of the thread's scratch memory, of size `productBytes`. */
   readonly work: number;
-  /** Place of the origin, which is subtracted from dense rows: an f32 for each column, and up to 3 zeros. */
+  /** Address of the origin, which is subtracted from dense rows: one f32 per column, padded with up to 3 zeros. */
   readonly origin: number;
   readonly sums: number;
 };

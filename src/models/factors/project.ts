@@ -8,7 +8,7 @@ import { mapRows } from '../map-rows.ts';
 import { eachBlock, factorBytes, packFactor, productBytes, widthFor } from './products.ts';
 
 type Options = {
-  /** Number of vectors, which are count × d f32 at `vectors`; places of s and m, d f32 each. */
+  /** `vectors`: address of `count` × d f32. `scales`, `means`: addresses of s and m, d f32 each. */
   readonly count: number;
   readonly vectors: number;
   readonly scales: number;
@@ -57,7 +57,7 @@ export const projectRows = mapRows({
     kernels.factor_columns(count, d, scales, vectors, width, V);
     const packed = packFactor(ctx, data, { V, panels: ctx.buffer('panels'), width });
     ctx.share(packed, 0, factorBytes(data, width)[packed]);
-    // Only dense numbers are centred before they are multiplied: bytes and sparse rows keep their zeros.
+    // Only f32 rows are centred before the product. Bytes and sparse rows keep their zeros; `c` corrects them after.
     const isShifted = data.storage === 'f32';
     f32.fill(0, c / 4, c / 4 + width);
     f32.fill(0, origin / 4, origin / 4 + d + 4);

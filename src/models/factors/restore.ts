@@ -1,7 +1,7 @@
 // Decodes rows from their codes: x_j = m_j + Σ_t z_t v_tj / s_j, for models whose rows are sums of vectors.
 //
-// It is a product of codes and vectors, as in project.ts, with exchanged roles: the codes get a last column of ones,
-// whose vector is m.
+// This reuses project.ts, with the codes as rows and the vectors transposed. The codes get a last column of ones, which
+// adds m.
 import type { Samples } from '../../data/dataset.ts';
 import type { Session } from '../contract/model.ts';
 import type { CodePredictions } from '../contract/predictions.ts';
@@ -9,10 +9,10 @@ import { runHere } from '../contract/run.ts';
 import { project } from './project.ts';
 
 type Sum = {
-  /** Place of the vectors, count × d f32, and a factor for each; factors are 1 when absent. */
+  /** Address of the vectors, count × d f32. `lengths`: a multiplier for each vector, default 1. */
   readonly vectors: number;
   readonly lengths?: readonly number[];
-  /** Places of s and m, d f32 each; when absent they are 1 and 0. */
+  /** Addresses of s and m, d f32 each; when absent they are 1 and 0. */
   readonly scales?: number;
   readonly means?: number;
   readonly columns: number;

@@ -1,9 +1,9 @@
-// Tall matrices of f64 in a schedule, with d rows of a few columns, and products with small matrices: see
+// Products of tall f64 matrices (d rows, few columns) with small matrices, for use in a schedule. See
 // assembly/linalg/basis.ts and eigen.ts.
 import type { Context } from '../../program/program.ts';
 import { align } from '../../memory/address.ts';
 
-/** Place of a matrix, and the bytes from one row to the next. */
+/** Address of a matrix, and its row stride in bytes. */
 export type Tall = { readonly at: number; readonly rowBytes: number };
 type Cell = (i: number, j: number) => number;
 export type Eigen = {
@@ -31,7 +31,7 @@ export function openTall(
       const cells = f64.slice(work / 8, work / 8 + m * columns);
       return (i, j) => cells[i * columns + j]!;
     },
-    /** Sets `to` to A U, or with `add` to `to` + A U. U has m rows; `to` gets n columns, an even number. */
+    /** Sets `to` to A U, or with `add` to `to` + A U. U has m rows; `to` gets n columns, rounded up to even. */
     turn(A: Tall, m: number, U: Cell, to: Tall, n: number, add = false): void {
       const columns = even(n);
       for (let i = 0; i < m; i++) {

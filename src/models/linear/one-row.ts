@@ -6,14 +6,14 @@ type Facts = {
   readonly classes: readonly string[];
   readonly features: number;
   readonly scale: number;
-  /** A number, or whether there is a tensor of this name. */
+  /** Either the intercept itself, or a flag that says whether there is a tensor named `intercept`. */
   readonly intercept?: unknown;
 } & Scoring;
 
 type Scoring = {
-  /** Loss that a model of numbers was trained by, if that is not the squared error. */
+  /** The training loss of a regression model, if it is not the squared error. */
   readonly loss?: NumberLoss;
-  /** Column with what a number is counted over. */
+  /** Index of the exposure column, such as the time over which events were counted. */
   readonly exposure?: number;
 };
 
@@ -22,14 +22,14 @@ export function predictedBy({ loss }: Scoring, score: number, exposed = 1): numb
   return isLogarithmic(loss) ? (exposed > 0 ? exposed : 1) * Math.exp(score) : score;
 }
 
-/** Errors that a share of the rows lies between, as multiples of `spreadAt`. */
+/** A prediction interval: the errors of `percent` of the rows lie between `low` and `high`, in units of `spreadAt`. */
 export type LineInterval = {
   readonly percent: number;
   readonly low: number;
   readonly high: number;
 };
 
-/** The usual difference between numbers and a mean, up to a factor that is the same for all. */
+/** The standard deviation that the loss assumes at this mean, up to a constant factor. */
 export function spreadAt(loss: NumberLoss | undefined, mean: number): number {
   if (!isLogarithmic(loss)) return 1;
   const power = loss.kind === 'tweedie' ? loss.power : loss.kind === 'gamma' ? 2 : 1;
@@ -46,14 +46,14 @@ export function endsAround(
   return [Math.max(least, Math.min(value, low!)), Math.max(value, high!)];
 }
 
-/** Opens the interval around the prediction of single rows; undefined if the model has none. */
+/** Returns a function for the prediction interval of a single row, or undefined if the model has no interval. */
 export const openLineInterval = ({
   interval,
   ...facts
 }: Scoring & { readonly interval?: LineInterval }) =>
   interval && ((_: ArrayLike<number>, value: number) => endsAround({ ...facts, interval }, value));
 
-/** Scores of a row: a number, or of each class one. */
+/** Returns a function that scores a row: one value for regression, or one score per class. */
 export function openLine(
   { classes, features, scale, intercept, loss, exposure = -1 }: Facts,
   { floats }: Tensors,

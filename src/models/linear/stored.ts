@@ -12,7 +12,7 @@ function columnsOf(stored: Stored): number {
   return columns;
 }
 
-/** Different classes; returns how many there are. */
+/** Checks that there are at least two classes, all distinct. Returns their count. */
 function classesOf(stored: Stored): number {
   const classes = stored.texts('classes');
   const different = new Set(classes).size === classes.length;

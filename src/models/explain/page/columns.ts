@@ -8,7 +8,7 @@ import { importanceText, shownText } from '../words.ts';
 import { addsPart, bar, placeOn, type Scale } from './shapes.ts';
 
 const [width, height, edge] = [240, 90, 4];
-/** Most categories on a card: those with the highest and the lowest scores. */
+/** Maximum number of categories on a card. The highest and the lowest scores are kept. */
 const categoriesShown = 10;
 
 type Drawing = { readonly unit: Unit | undefined; readonly scale: Scale; readonly mean: number };

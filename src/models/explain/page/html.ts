@@ -45,7 +45,7 @@ to ${text(scale.most)}; the thin line is the mean, ${text(mean)}.`,
   return parts.map((part) => `<p>${escaped(part)}</p>`).join('\n');
 }
 
-/** The cards of clusters, or of vectors of which rows are composed. */
+/** The cards of the clusters, or of a factor model's vectors. Undefined for other models. */
 function vectorsPart(
   { clusters, factors, score: what }: Explanation,
   pictures: readonly (string | undefined)[],

@@ -1,4 +1,4 @@
-// Vectors of pixels as images in a page. If a vector has negative numbers, 0 is grey, otherwise black.
+// Renders vectors of pixels as images for a page. Zero is grey if the vector has negative values, otherwise black.
 import { crc32, deflateSync } from 'node:zlib';
 import type { ImageShape } from '../../../data/dataset.ts';
 
@@ -29,7 +29,7 @@ function pngOf({ width, height, channels }: ImageShape, pixels: Uint8Array): Buf
   return Buffer.concat([signature, ...chunks, chunk('IEND', new Uint8Array(0))]);
 }
 
-/** A vector as the data URL of an image; undefined if it has no shape of one. */
+/** A vector as the data URL of an image; undefined if `image` is absent or does not fit the vector. */
 export function pictureOf(vector: Float32Array, image: ImageShape | undefined): string | undefined {
   const { width = 0, height = 0, channels = 0 } = image ?? {};
   const isImage = (channels === 1 || channels === 3) && vector.length === width * height * channels;

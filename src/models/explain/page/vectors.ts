@@ -1,5 +1,5 @@
-// Cards of vectors: of the centres of clusters, and of the vectors of which a model composes rows. A card shows the
-// vector as an enlarged image if it has pixels, whose names would say nothing; otherwise a bar for each column.
+// Cards for cluster centres and for the vectors of factor models. A card shows a bar for each column. A vector of
+// pixels is shown as an enlarged image instead, because the names of pixels would say nothing.
 import type { Cluster, Factor } from '../../contract/listings.ts';
 import { escaped } from '../../../base/page/escaped.ts';
 import { countText } from '../../../judging/words.ts';

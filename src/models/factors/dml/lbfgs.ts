@@ -11,7 +11,7 @@ export type Steps = { next: number; steps: number[] };
 
 export const vectorBytes = (length: number) => (5 + 2 * memory) * length * 8;
 
-/** Opens vectors of `length` f64 that lie one after the other from `at` on. */
+/** Lays out the solver's vectors, `length` f64 each, consecutively from address `at`. */
 export function openVectors({ arena, kernels }: Memory, at: number, length: number) {
   const place = (i: number) => at + i * length * 8;
   return {

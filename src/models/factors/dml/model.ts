@@ -62,7 +62,7 @@ const options = {
 /** Default number of dimensions. */
 const usual = 100;
 
-/** First directions: the principal components. */
+/** Computes the initial L, the principal components, and returns its address. */
 async function begin(
   session: Session,
   data: Samples,
@@ -88,7 +88,7 @@ async function begin(
   );
 }
 
-/** Maps rows by L. Every host has all of them. */
+/** Maps the rows by L. It runs locally, because every host has all rows. */
 async function mapped(session: Session, trained: TrainedModel, data: Samples) {
   const { arena } = session.host;
   const means = arena.allocate(data.columns * 4);
@@ -102,7 +102,7 @@ async function mapped(session: Session, trained: TrainedModel, data: Samples) {
   return { count, values: (await project(session, data, { count, ...places }, runHere)).values };
 }
 
-/** The share of rows whose nearest other row has the same class, under L. */
+/** Leave-one-out nearest-neighbour accuracy after mapping the rows by L. */
 async function accuracyOf(session: Session, trained: TrainedModel, data: Samples): Promise<number> {
   const { arena } = session.host;
   const { count: columns, values } = await mapped(session, trained, data);
@@ -117,7 +117,7 @@ async function accuracyOf(session: Session, trained: TrainedModel, data: Samples
   return nearestAccuracy(session, places);
 }
 
-/** The share of rows whose nearest other row has the same class: by the scaled columns, and under L. */
+/** Leave-one-out nearest-neighbour accuracy on the scaled columns (`plainAccuracy`) and under L (`accuracy`). */
 async function compare(session: Session, trained: TrainedModel, data: Samples): Promise<Metrics> {
   if (data.classes.length === 0) return {};
   return {
@@ -126,15 +126,15 @@ async function compare(session: Session, trained: TrainedModel, data: Samples): 
   };
 }
 
-/** Shares of L that are tried in a mixture with the principal components, which keep plain distances. */
+/** Weights of L to try when it is blended with the principal components, which preserve the original distances. */
 const learntShares = [1, 0.75, 0.5, 0.25, 0];
-/** Most rows by which these mixtures are compared. */
+/** Maximum number of rows used to compare these blends. */
 const comparedMax = 5000;
 
 /**
- * Finds the mixture of L and the principal components under which most rows have a nearest neighbour of their class:
- * where plain distances do well, L alone may do worse. @returns the place of the mixture; undefined if L alone is
- * best
+ * Finds the blend of L and the principal components with the best nearest-neighbour accuracy. Where the original
+ * distances already work well, L alone may be worse.
+ * @returns the address of the blend, or undefined if L alone is best
  */
 async function betterMap(
   session: Session,
@@ -227,7 +227,7 @@ export const dml = defineModel({
       data.classes.length > 0 && similar === undefined
         ? await betterMap(session, data, { axes, trained: learnt })
         : undefined;
-    // A single pass evaluates the objective of the mixture.
+    // A single pass evaluates the objective of the blend.
     if (better !== undefined) done = await learn({ ...own, first: better, sized: true }, 1);
     const [objective = NaN] = cellsOf(session, done, 'results');
     const tensors = { matrix: bufferOf(done, 'matrix'), scales };

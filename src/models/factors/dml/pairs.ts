@@ -1,5 +1,5 @@
-// Pairs of rows that should be near each other, and pairs that should be apart: drawn by their labels, or read from
-// files, where each line has the numbers of two rows, from 0.
+// Pairs of similar and of dissimilar rows. They are drawn according to the labels, or read from files with two
+// zero-based row indices per line.
 import { readFile } from 'node:fs/promises';
 import { SystemError } from '../../../base/errors.ts';
 import { createPrng, type Prng } from '../../../base/prng.ts';
@@ -33,12 +33,12 @@ function groupsOf({ host }: Session, data: Samples): number[][] {
 const oneOf = (prng: Prng, rows: readonly number[]) => rows[prng.below(rows.length)]!;
 
 /**
- * The second row of a pair is drawn from all rows until its class is another one. If a class has a larger share of
- * the rows than this, that would take more than 100 draws on average: then its rows are left out.
+ * The second row of a dissimilar pair is found by rejection sampling. For a class with more than this share of the
+ * rows, that would take over 100 draws on average, so partners of its rows are drawn from the other classes only.
  */
 const commonMost = 0.99;
 
-/** Draws `count` pairs of the same class, and as many of different classes. @throws ERR_DATA if the labels allow none */
+/** Draws `count` same-class and `count` different-class pairs. @throws ERR_DATA if the labels allow no such pairs */
 export function drawPairs(
   session: Session,
   data: Samples,

@@ -13,7 +13,7 @@ import type { Stepping } from '../../phases.ts';
 import { eachBlock, factorBytes, packFactor, productBytes, widthFor } from '../products.ts';
 import { descend, openVectors, remember, vectorBytes, type Steps } from './lbfgs.ts';
 
-/** Lists of i32 row numbers: a row, followed by `choices` candidates; the row and its nearest candidate form a pair. */
+/** `count` lists of i32 row indices, each a row and `choices` candidates. The row pairs with the nearest one. */
 export type Pairs = { readonly at: number; readonly count: number; readonly choices: number };
 
 export type DmlOptions = {
@@ -22,11 +22,11 @@ export type DmlOptions = {
   readonly margin: number;
   readonly near: Pairs;
   readonly far: Pairs;
-  /** Places of the scales s, d f32, and of two maps, rank × d f32: `axes` selects the pairs, L begins with `first`. */
+  /** Addresses. `scales`: s, d f32. `axes`: the map for choosing pairs; `first`: the initial L; both rank × d f32. */
   readonly scales: number;
   readonly axes: number;
   readonly first: number;
-  /** True if the first map comes from a model, so that it need not be scaled. */
+  /** True if the initial L already has the right scale, as in a warm start. */
   readonly sized: boolean;
   readonly passes: number;
   readonly tolerance: number;
@@ -85,8 +85,8 @@ export const dmlProgram = mapRows({
     const { arena, kernels, options } = ctx;
     const { d, rank, width } = shape;
     const map = openMap(ctx, rows, shape);
-    // If all pairs can be separated, the objective falls to 0, and every improvement is a large share of it. So
-    // improvements also end the training when they are small compared with the objective of L = 0.
+    // If all pairs are separable, the objective tends to 0 and the relative improvement never gets small. So its
+    // denominator has a floor: `tolerance` times the objective at L = 0.
     const nothing = Math.max(options.tolerance * options.lambda * options.margin, Number.MIN_VALUE);
     const { point, before, gradient, direction, start, add, copy } = map.vectors;
     map.take(options.axes);
@@ -94,7 +94,7 @@ export const dmlProgram = mapRows({
     map.pair(options.near, 'near');
     map.pair(options.far, 'far');
 
-    /** Tries steps along the direction until the objective is lower than at `start`; returns it. */
+    /** Backtracking line search from `start` along `direction`. Returns the objective at the last point tried. */
     function* search(state: State, slope: number) {
       let now = Infinity;
       for (let size = 1; state.pass < options.passes; size /= 2) {
@@ -195,7 +195,7 @@ function openMap(ctx: Ctx, rows: AllRows<Maps>, { d, n, rank, width, data }: Sha
     pair({ count, choices, at }: Pairs, to: 'near' | 'far'): void {
       kernels.pairs_nearest(count, choices, width, at, Z, ctx.buffer(to));
     },
-    /** Scales L so that pairs of different classes have on average the distance of the margin. */
+    /** Scales L so that the mean squared distance of dissimilar pairs equals the margin. */
     fit(): void {
       const apart = kernels.pairs_pull(farCount, width, far, 1 / farCount, 0, Z, U);
       if (apart > 0) add(Math.sqrt(margin / apart) - 1, point, point);

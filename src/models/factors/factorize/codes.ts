@@ -1,4 +1,4 @@
-// Models whose rows are sums of a few vectors: runs of their factorization, rows' codes, and rows from their codes.
+// Shared by models that express rows as sums of a few vectors: runs the factorization, encodes rows, and decodes them.
 import { SystemError } from '../../../base/errors.ts';
 import { partitionsFor } from '../../../base/world.ts';
 import type { Samples } from '../../../data/dataset.ts';
@@ -11,7 +11,7 @@ import { widthFor } from '../products.ts';
 import type { FactorizeOptions } from './layout.ts';
 import { factorizeRows } from './program.ts';
 
-/** Most columns that a message names. */
+/** Maximum number of columns named in a message. */
 const namedColumns = 5;
 
 /** The columns with negative numbers, as far as a sample of the rows shows them. */
@@ -23,7 +23,7 @@ function negativeColumns({ host: { arena } }: Pick<Session, 'host'>, data: Sampl
   return names.length === 0 || names.length > namedColumns ? '' : ` of ${names.join(', ')}`;
 }
 
-/** @throws ERR_DATA for an infinite objective, which data has that cannot be factorized */
+/** @throws ERR_DATA if the objective is infinite, which is how the program signals data that it cannot factorize */
 function checkObjective(session: Pick<Session, 'host'>, data: Samples, objective: number): void {
   if (Number.isFinite(objective) || Number.isNaN(objective)) return;
   const text =
@@ -35,7 +35,7 @@ function checkObjective(session: Pick<Session, 'host'>, data: Samples, objective
 
 type Factorize = Omit<Ask, 'data' | 'options'> & { readonly options: FactorizeOptions };
 
-/** Factorizes rows, or for 0 passes computes their codes. @throws ERR_DATA */
+/** Factorizes the rows. With 0 passes it only computes their codes. @throws ERR_DATA */
 export async function factorize(session: Session, data: Samples, ask: Factorize) {
   const { rank } = ask.options;
   const done = await run(session, factorizeRows, { ...ask, data });
@@ -47,7 +47,7 @@ export async function factorize(session: Session, data: Samples, ask: Factorize)
     objective,
     passes,
     fall,
-    /** ½ ‖X − W H‖² or the divergence, and ‖X‖². */
+    /** `left`: the loss, ½ ‖X − W H‖² or the divergence. `squares`: ‖X‖². */
     left,
     squares,
     /** Σ w of each vector. */
@@ -75,7 +75,7 @@ export const relativeError = (left: number, squares: number): number =>
   squares > 0 ? Math.sqrt((2 * Math.max(0, left)) / squares) : 0;
 
 type Coding = {
-  /** Name of one vector, the fact with the number of vectors, and the tensor with the vectors. */
+  /** `name`: the term for one vector, such as "atom". `count`, `tensor`: keys of their count and of their tensor. */
   readonly name: string;
   readonly count: string;
   readonly tensor: string;

@@ -1,4 +1,4 @@
-// Updates of H between passes over the rows: its first columns, arrays that the rows' updates need, and its steps.
+// The scheduler's work on H: initialises it, computes the arrays that a pass over the rows needs, and updates it.
 import type { ScheduleContext } from '../../../program/program.ts';
 import { factorBytes, packFactor } from '../products.ts';
 import { call } from '../../call.ts';
@@ -21,7 +21,7 @@ export function makeAtoms(
   }
 }
 
-/** Scales H so that the rows' sums fit the mean of the data, and fills empty columns. */
+/** Scales the initial H to match the mean of the data, and fills unset entries with random values. */
 export function fill(ctx: Scheduler, { d, k, width }: Shape, mean: number): void {
   const { arena, kernels, options, prng } = ctx;
   const { first, fresh, atoms, loss, solver } = options;
@@ -43,7 +43,7 @@ export function fill(ctx: Scheduler, { d, k, width }: Shape, mean: number): void
 const sumOf = (values: Float32Array, first: number, count: number) =>
   values.subarray(first, first + count).reduce((a, b) => a + b, 0);
 
-/** Opens H. `gaps`: true if numbers are missing. */
+/** Returns the operations on H. `gaps`: true if the data has missing values. */
 export function openColumns(ctx: Scheduler, shape: Shape, gaps: boolean) {
   const { arena, kernels, options } = ctx;
   const { f32, f64 } = arena;
@@ -108,7 +108,7 @@ export function openColumns(ctx: Scheduler, shape: Shape, gaps: boolean) {
         work: own,
       });
     },
-    /** First value of every w, with which the approximation of a row has the mean of the data. */
+    /** The constant initial value of w for which a reconstructed row has the mean of the data. */
     even: (mean: number) => (mean * d) / Math.max(sumOf(f32, totals / 4, k), 1e-30),
   };
 }

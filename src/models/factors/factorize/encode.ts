@@ -4,7 +4,7 @@ import type { RowArguments } from '../../map-rows.ts';
 import { call } from '../../call.ts';
 import { effort, shapeOf, type FactorizeOptions } from './layout.ts';
 
-/** Σ ‖x‖² over rows of `floats` numbers each, with their weights (f64; 0: all weigh 1). */
+/** Weighted Σ ‖x‖² over rows of `length` f32 each. `weights`: address of f64 row weights, or 0 if all are 1. */
 export function squaresOf(
   { kernels, arena }: Pick<Context<unknown>, 'kernels' | 'arena'>,
   { count, length, x, weights }: Readonly<Record<'count' | 'length' | 'x' | 'weights', number>>,
@@ -57,7 +57,7 @@ export function encode(
   return call(ctx, 'codes_descend', { ...ask, ...passing, sweeps });
 }
 
-/** Solves for the codes of rows under the divergence, and adds up what H needs; returns the loss. */
+/** Solves for the codes under the KL divergence, and accumulates the sums for updating H. Returns the loss. */
 export function solveDivergence(
   ctx: RowsContext,
   [storage, count, directory, , scale]: RowArguments,

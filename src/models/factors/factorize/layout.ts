@@ -16,16 +16,16 @@ export type FactorizeOptions = {
   /** Weights of the penalties Σ |w| and Σ w²/2. */
   readonly l1: number;
   readonly l2: number;
-  /** Method for the codes w of rows when H is fixed. `nonzeros`: for omp, the most nonzero codes of a row. */
+  /** Method for the codes w of rows when H is fixed. `nonzeros`: for omp, the maximum nonzeros per row. */
   readonly coder: 'lasso' | 'omp' | 'threshold';
   readonly nonzeros: number;
   /** Number of rows after which H is updated; 0: after all rows. */
   readonly batchSize: number;
-  /** Place of the first H, rank × d f32; 0: H begins with random numbers, a dictionary with random rows. */
+  /** Address of the initial H, rank × d f32. If 0, H starts with random numbers, or a dictionary with random rows. */
   readonly first: number;
-  /** True if the first H does not come from a model, and must be scaled to the data. */
+  /** True if the initial H does not come from a model, and must be scaled to the data. */
   readonly fresh: boolean;
-  /** Most passes; 0: H stays fixed, and only the codes of the rows are computed. */
+  /** Maximum number of passes. 0: H stays fixed, and only the codes of the rows are computed. */
   readonly passes: number;
   readonly tolerance: number;
   /** Training also ends after a pass that lowers the objective by at most this share of Σ x²/2. */
@@ -33,15 +33,15 @@ export type FactorizeOptions = {
 };
 
 /**
- * Limits for computing a row's codes: most sweeps, and the change of the last sweep at which it ends, for codes
- * during training and for final ones. `newton`: most nonzero codes that a Newton step solves for together.
+ * Maximum sweeps and convergence tolerance for a row's codes: `passing` during training, `final` for the final codes.
+ * `newton`: maximum number of nonzero codes in one Newton step.
  */
 export const effort = {
   passing: { sweeps: 10, tolerance: 0.01 },
   final: { sweeps: 2000, tolerance: 1e-10 },
   newton: 64,
 } as const;
-/** Passes for the codes of rows with a fixed H, and steps of the divergence in each pass. */
+/** Limits for iterating on the codes with H fixed. `steps`: multiplicative steps per pass, for the divergence. */
 export const settling = { passes: 300, steps: 20, tolerance: 1e-7 };
 
 export function shapeOf({ data, options }: Setup<FactorizeOptions>) {
@@ -60,10 +60,10 @@ export function shapeOf({ data, options }: Setup<FactorizeOptions>) {
 }
 export type Shape = ReturnType<typeof shapeOf>;
 
-/** Number of f64 sums over the rows of a pass, by their weights: objective, penalty of w, Σ w, Σ w wᵀ, Σ x wᵀ. */
+/** Number of f64 cells in the row-weighted sums of a pass: objective, penalty of w, Σ w, Σ w wᵀ, Σ x wᵀ. */
 export const cellsOf = ({ d, width }: Pick<Shape, 'd' | 'width'>) =>
   2 + width + (width + d) * width;
-/** Places of the sums of a pass. */
+/** Addresses of Σ w (`sizes`), Σ w wᵀ (`moments`) and Σ x wᵀ (`products`) within the sums of a pass. */
 export function sumsAt(sums: number, width: number) {
   const [sizes, moments] = [sums + 16, sums + 16 + width * 8];
   return { sizes, moments, products: moments + width * width * 8 };

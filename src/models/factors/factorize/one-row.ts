@@ -4,11 +4,11 @@
 import type { Tensors } from '../../../data/tensors.ts';
 import { effort, settling, type FactorizeOptions } from './layout.ts';
 
-/** The ridge as a share of the diagonal: it exceeds the rounding errors of G. */
+/** Relative ridge added to the diagonal, large enough to cover the rounding errors of G. */
 const ridge = 1e-5;
 
 type Place = {
-  /** G: products of the vectors with each other. */
+  /** G, the Gram matrix of the vectors. */
   readonly gram: readonly Float64Array[];
   readonly chosen: readonly number[];
   readonly g: Float64Array;
@@ -17,7 +17,7 @@ type Place = {
   readonly l2: number;
 };
 
-/** Cholesky factor L of the chosen vectors' products, by rows, and the solution of L y = a. */
+/** The rows of the Cholesky factor L of the chosen vectors' Gram matrix, and the solution of L y = a. */
 type System = { readonly L: (readonly number[])[]; readonly y: number[] };
 
 /** sum − a·b */
@@ -26,7 +26,7 @@ const less = (sum: number, a: readonly number[], b: readonly number[]) =>
 
 /**
  * Adds a vector to the system. `across`: its products with the vectors of the system; `square` and `right`: its
- * diagonal element and right side. Returns false if the other vectors leave at most `without` of the square.
+ * diagonal element and right-hand side. Returns false if it is nearly dependent: the squared pivot is ≤ `without`.
  */
 function extend(
   { L, y }: System,
@@ -58,7 +58,7 @@ function solutionOf({ L, y }: System): number[] {
  *
  *   (G_SS + l2 + ridge) s = −(g_S + l2 w_S + l1 sign w_S)
  *
- * Returns the codes that are not 0 after it. If these are all codes, the step has reached the minimum.
+ * Returns the codes that are still nonzero. If no code became 0, the step has reached the minimum.
  */
 function stepTogether(place: Place): number[] {
   const { gram, chosen, g, w, l1, l2 } = place;
@@ -87,7 +87,7 @@ function stepTogether(place: Place): number[] {
 
 type Numbers = Float64Array;
 type Coding = Pick<FactorizeOptions, 'loss' | 'signed' | 'l1' | 'l2' | 'coder' | 'nonzeros'>;
-/** The k vectors of d numbers, their products with each other (`gram`), and the sum of each vector. */
+/** The k vectors of length d (`H`), their Gram matrix, and the sum of each vector (`totals`). */
 type Factors = {
   readonly H: Float32Array;
   readonly d: number;
@@ -118,7 +118,7 @@ function madeOf({ H, d, k }: Factors, w: Numbers, j: number): number {
   return sum;
 }
 
-/** Smallest divisor: it replaces smaller numbers. */
+/** Floor for divisors. */
 const LEAST = 1e-30;
 
 /** Soft threshold: moves a number towards 0 by l1. */
@@ -205,7 +205,7 @@ function lossOf(factors: Factors, { loss, l1, l2 }: Coding, x: Numbers, w: Numbe
   }, penalty);
 }
 
-/** Repeats steps until w hardly changes: for the divergence, and for rows with missing numbers, which are estimated. */
+/** Iterates until the loss converges. Used for the divergence, and for rows with missing values, which it imputes. */
 function settle(factors: Factors, coding: Coding, x: Numbers): Numbers {
   const known = x.filter((own) => own === own);
   const sum = known.reduce((all, own) => all + own, 0);
@@ -252,7 +252,7 @@ type Facts = Parameters<typeof openCodes>[0] &
     readonly transform: Coding['coder'];
   };
 
-/** Returns a function for the codes of a row by non-negative parts. */
+/** Returns a function that encodes a row with the parts of an NMF model. */
 export function openParts(facts: Facts, { floats }: Tensors) {
   const { loss, lambda, l1Ratio, features } = facts;
   const penalty = { l1: lambda * l1Ratio, l2: lambda * (1 - l1Ratio) };
@@ -260,7 +260,7 @@ export function openParts(facts: Facts, { floats }: Tensors) {
   return openCodes(facts, floats('parts', features), coding);
 }
 
-/** Returns a function for the codes of a row by the atoms of a dictionary. */
+/** Returns a function that encodes a row with the atoms of a dictionary. */
 export function openAtoms(facts: Facts, { floats }: Tensors) {
   const { lambda: l1, nonNegative, transform: coder, nonzeros, features } = facts;
   const coding = { loss: 'frobenius', signed: !nonNegative, l1, l2: 0, coder, nonzeros } as const;

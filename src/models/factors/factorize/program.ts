@@ -23,12 +23,12 @@ import { cellsOf, settling, shapeOf, sumsAt, type FactorizeOptions } from './lay
 import { squaresOf, encode, solveDivergence } from './encode.ts';
 
 type Pass = {
-  /** First value of every w; undefined: w continues from the previous pass. */
+  /** Initial value of every w. If undefined, w continues from the previous pass. */
   readonly begin: number | undefined;
   readonly isFinal: boolean;
-  /** True if numbers are missing. */
+  /** True if the data has missing values. */
   readonly gaps: boolean;
-  /** Number of the part of the rows that this call processes, of `parts` parts. */
+  /** Index of the mini-batch that this call processes, out of `parts`. */
   readonly part?: number;
   readonly parts?: number;
 };
@@ -38,9 +38,9 @@ type State = {
   pass: number;
   value: number;
   fall: number;
-  /** True if the last pass lowered the objective by less than the least gain. */
+  /** True if the last pass lowered the objective by no more than the `leastGain` threshold. */
   isSmall?: boolean;
-  /** The option with which the run began; states of version 0.1.0 lack it. */
+  /** The option's value when the run began. Checkpoints of version 0.1.0 lack it. */
   readonly leastGain?: number;
 };
 
@@ -48,7 +48,7 @@ type State = {
 const isEnd = ({ fall, isSmall = false }: Omit<State, 'value'>, tolerance: number) =>
   fall <= tolerance || isSmall;
 
-/** Updates the state by the objective after a pass. */
+/** Records a finished pass in the state. `now`: the new objective. */
 function advance(
   state: State,
   now: number,
@@ -67,7 +67,7 @@ type Ctx = ScheduleContext<FactorizeOptions, StepState<Call, void>>;
 
 type Maps = { update(ctx: never, rows: never, pass: Pass): void };
 
-/** Counts Σ x², Σ x, negative and missing numbers; `absent` counts missing numbers with the weights of their rows. */
+/** Computes Σ x², Σ x, and the counts of negative and missing values. `absent`: the row-weighted missing count. */
 function* measure(
   ctx: Ctx,
   rows: AllRows<{ extent(ctx: never, rows: never): void }>,
@@ -113,7 +113,7 @@ function* settle(
   return objective;
 }
 
-/** Chooses the first H: random rows, the vectors of a model, or random numbers around the mean. */
+/** Chooses the initial H: random rows, the vectors of a model, or random numbers around the mean. */
 function* beginColumns(
   ctx: Ctx,
   rows: AllRows<{ sizes(ctx: never, rows: never): void }>,
@@ -188,7 +188,7 @@ export const factorizeRows = mapRows({
       const add = (value: number) => (arena.f64[sums / 8]! += value);
       const penalize = (count: number, weights: number, w: number) =>
         (arena.f64[sums / 8 + 1]! += kernels.codes_penalty(count, width, l1, l2, weights, w));
-      /** The codes times the weights of their rows, at z. They are added to `sizes`. */
+      /** Writes the codes times their row weights to z, and adds them to `sizes`. */
       const weigh = (count: number, weights: number, w: number, z: number) => {
         arena.f32.fill(0, work / 4, work / 4 + width);
         arena.copy(z, w, count * width * 4);
@@ -228,7 +228,7 @@ export const factorizeRows = mapRows({
           weigh(count, weights, w, z);
           penalize(count, weights, w);
           if (data.storage === 'csr') return;
-          // The residuals of the rows: computed directly, nothing cancels if they are small.
+          // Computes the residuals directly, which avoids cancellation when they are small.
           arena.copy(z, w, count * width * 4);
           kernels.f32_scale(count * width, -1, z);
           block.add(ctx.buffer('across'));
@@ -252,7 +252,7 @@ export const factorizeRows = mapRows({
       ctx.share('parts', 0, k * d * 4);
       ctx.share('results', 0, (k + 6) * 8);
     };
-    // Impossible data is reported by the model: see `refusal`.
+    // An infinite objective signals invalid data: see `checkObjective` in codes.ts.
     if (below > 0 && !signed) return done(-Infinity, { pass: 0, fall: 0 });
     if (gaps && !isDivergence && data.storage === 'csr')
       return done(Infinity, { pass: 0, fall: 0 });
@@ -264,9 +264,9 @@ export const factorizeRows = mapRows({
     const cells = cellsOf(shape);
     const parts = Math.ceil(n / (options.batchSize || n));
     const kept = ctx.buffer('kept');
-    // Multiplicative steps cannot start at 0, nor can missing numbers.
+    // Multiplicative steps and the imputation of missing values cannot start from w = 0.
     const isEven = isDivergence || gaps || solver === 'multiplicative';
-    /** First value of every w; undefined: the results of earlier passes. */
+    /** Initial value of every w, or undefined to keep the results of earlier passes. */
     const beginOf = (pass: number) => (pass > 0 ? undefined : isEven ? H.even(mean) : 0);
 
     const end = yield* walkPasses<FactorizeOptions, Call, void, State>(ctx, {
@@ -290,7 +290,7 @@ export const factorizeRows = mapRows({
             parts,
           });
           now += f64[sums / 8]!;
-          // Sums of earlier batches count less, the older they are.
+          // The sums of earlier batches decay exponentially.
           if (parts > 1) kernels.f64_xpay(cells, 1 - 1 / parts, sums, kept);
           H.improve(parts > 1 ? kept : sums);
         }

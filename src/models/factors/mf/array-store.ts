@@ -1,5 +1,5 @@
-// Arrays that a worker makes of ratings, to read them in each pass. They are in memory; or, if the ratings are in a
-// file and memory is short, in this file after the ratings.
+// Stores the arrays that a worker builds from the ratings and reads in each pass. They are kept in memory. If the
+// ratings are spilled to a file and memory is short, the arrays are appended to that file instead.
 //
 //   file   │ ratings │ arrays │ arrays │ …        each group of arrays begins at a multiple of 64 bytes
 //   make   take room ─▶ fill it ─▶ keep           pass   open ─▶ use, until another group is opened
@@ -10,10 +10,10 @@ import { withSpill, type OpenSpill } from '../../../data/spill/file.ts';
 import { align } from '../../../memory/address.ts';
 import type { Context } from '../../../program/program.ts';
 
-/** Bytes of a unit: with numbers of units, 4 bytes can address 256 GiB of the file. */
+/** File positions are counted in units of this size, so that 32 bits can address 256 GiB. */
 const unitBytes = 64;
 
-/** Place of a group of arrays in the file; unit 0: the group is in memory. */
+/** Position of a group of arrays in the file. `unit` 0 means that the group is in memory. */
 export type Place = { readonly unit: number; readonly bytes: number };
 
 /** Arrays that form a group, which is read at once. */
@@ -36,7 +36,7 @@ export type ArrayStore = {
 
 type Tools = Pick<Context<unknown>, 'arena' | 'buffer'>;
 
-/** End of a host's arrays in the file, and the memory that is left for arrays; both in units. */
+/** A buffer with two counters, both in units: the end of this host's file, and the memory left for arrays. */
 export const storeEnds = { name: 'storeEnds', bytes: 8 };
 
 /** Opens the store of a worker. All workers must have opened theirs before any makes an array. */

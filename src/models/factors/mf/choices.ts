@@ -1,10 +1,10 @@
-// Learns what people choose and like, by which `recommend` ranks items: factors besides those that predict ratings.
-// The formulas are in assembly/models/mf-choices.ts.
+// Learns the choice factors: a second set of factors that models which items people choose and like. `recommend` ranks
+// items by them, while the main factors predict ratings. The formulas are in assembly/models/mf-choices.ts.
 //
 //   a turn   users' rows from items' ──▶ items' rows from users' ──▶ moments ──▶ new directions
 //
 // The directions are found on a sample of the users, since more users change them little. The last turn takes all
-// users, so that each item gets a row, however rare it is. Each solver passes its ratings in its own way.
+// users, so that each item gets a row, however rare it is. Each solver supplies its own loop over the ratings.
 import { align } from '../../../memory/address.ts';
 import type { BufferSpec } from '../../../program/program.ts';
 import { onParts, onStratum, runPhase, type Run, type Scheduler, type Walk } from '../../parts.ts';
@@ -28,17 +28,17 @@ const sampleRatings = 500_000;
 /** Turns on the sample. */
 const sampleTurns = 3;
 /**
- * Most factors: more of them rank hardly better, and take memory and time. A row of 32 numbers has room for one more
- * direction, which measures the noise.
+ * Maximum number of choice factors. More would hardly improve the ranking, and cost memory and time. 31 leaves room in
+ * a row of 32 floats for one extra direction, which measures the noise.
  */
 const rankMax = 31;
 /** Directions weaker than this share of the mean strength count as noise, even if there are few of them. */
 const noiseShare = 0.25;
 
-/** Most bytes for the rows of all users and items: with very many of them, the factors of ratings need the memory. */
+/** Memory limit for the choice rows of all users and items. In very large models the main factors need the memory. */
 const rowsBytesMax = 2 ** 29;
 
-/** Numbers in a row: the factors, and at least one more direction, whose strength measures the noise. */
+/** Floats in a row: the factors, and at least one more direction, whose strength measures the noise. */
 function choiceLanes(setup: Sized): number {
   const { users, items } = ratingsOf(setup);
   const room = Math.floor(rowsBytesMax / 16 / (users + items)) * 4;
@@ -48,7 +48,7 @@ function choiceLanes(setup: Sized): number {
 export const choiceRank = (setup: Sized): number =>
   Math.min(setup.options.rank, rankMax, choiceLanes(setup) - 1);
 
-/** Bytes of a row; 0 with counts of purchases: the factors that predict counts rank items as well. */
+/** Bytes of a row. 0 for implicit feedback, where the main factors already rank items. */
 export const choiceBytes = (setup: Sized): number =>
   setup.options.implicit ? 0 : choiceLanes(setup) * 4;
 
@@ -63,8 +63,8 @@ export function choiceBuffers(setup: Sized, grid: number): readonly BufferSpec[]
 }
 
 /**
- * Writes the matrix that turns the items' rows into orthonormal directions; in the last turn into factors, which are
- * shorter, and 0 for directions that are only noise.
+ * Writes the matrix that orthonormalises the item rows. In the last turn it yields the final factors instead: each
+ * direction is shrunk according to the noise level, and directions that are only noise become 0.
  */
 function planTurn(ctx: Scheduler<MfOptions>, grid: number, isLast: boolean): void {
   const { arena, kernels } = ctx;
@@ -99,7 +99,7 @@ function itemsIn(ctx: MfContext, part: number) {
   return { rowBytes, ...rowsOf(ctx, 'item', part, 'itemChoices') };
 }
 
-/** Phases that all solvers have for the items of a part. */
+/** Phases on the items of one part, shared by all solvers. */
 export const choicePhases = {
   startChoices(ctx: MfContext, part: number) {
     const each = choiceBytes(ctx);
@@ -127,8 +127,8 @@ export const choicePhases = {
 };
 
 /**
- * Learns the rows of users and items whose products rank items. `choose` computes the rows of one side from the rows
- * of the other, by the ratings of a share of the users.
+ * Learns the choice factors of users and items. The callback `choose` computes the rows of one side from the rows of
+ * the other, using the ratings of the given share of the users.
  */
 export function* learnChoices(
   ctx: Scheduler<MfOptions>,
@@ -151,7 +151,7 @@ export function* learnChoices(
   yield* run('scoreChoices', parts);
 }
 
-/** Phases of sgd, which passes its ratings by the blocks of its grid. */
+/** The phases for sgd, which visits the ratings block by block in its grid. */
 export const gridChoicePhases = {
   ...choicePhases,
   /** Adds the ratings of a block to the rows of a side. Then its items go to the host that needs them next. */
@@ -167,7 +167,7 @@ export const gridChoicePhases = {
     const users = rowsOf(ctx, 'user', row, 'userChoices');
     const items = rowsOf(ctx, 'item', column, 'itemChoices');
     const own = side === 'user' ? users : items;
-    // The first stratum begins the rows, so they are cleared.
+    // The first stratum (the diagonal) starts new sums, so the rows are cleared.
     if (row === column) arena.wipe(own.rows, own.count * rowBytes);
     const { runs, runCount, ix, values } = openGridBlock(ctx, block);
     const end = Math.ceil(users.count * share);

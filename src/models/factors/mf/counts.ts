@@ -1,4 +1,4 @@
-// The number of ratings of each item in model.json: i32 little-endian, deflated, in base64. It is not among the
+// Stores each item's rating count in model.json: i32 little-endian, deflated, in base64. The counts are kept out of the
 // weights, so that the hash of a model depends only on its factors.
 import { promisify } from 'node:util';
 import { deflate, inflate } from 'node:zlib';
@@ -21,7 +21,7 @@ async function unpack(name: string, text: string, size: number): Promise<Buffer>
   throw new SystemError('ERR_CHECKPOINT', `${rule}: train and save the model again`);
 }
 
-/** Unpacked bytes by the facts of their model: a service needs them for each user, and they may be megabytes. */
+/** Cache of unpacked bytes, keyed by the model's facts. A service needs them per request, and they can be megabytes. */
 const unpacked = {
   userRated: new WeakMap<object, Buffer>(),
   itemRatings: new WeakMap<object, Buffer>(),
@@ -50,7 +50,7 @@ export async function packRated({ host }: Session, counts: number, users: number
 export const ratedOf = (trained: TrainedModel, users: number) =>
   unpackOnce(trained, 'userRated', users);
 
-/** Copies the counts into the arena, and returns their place. @throws ERR_CHECKPOINT if they are of another model */
+/** Copies the counts into the arena, and returns their address. @throws ERR_CHECKPOINT if they do not fit the model */
 export async function placeCounts(
   { host }: Session,
   trained: TrainedModel,

@@ -1,5 +1,5 @@
-// First rows of users and items: biases are damped means, factors of items small and random, factors of users 0; in a
-// warm start the rows of a trained model, where it has them. Sums over all hosts are passed from host to host.
+// Initial rows of users and items. Biases are damped means, item factors are small and random, and user factors are 0.
+// A warm start copies the rows that the trained model has. Sums over all hosts are accumulated from host to host.
 import type { Ratings } from '../../../data/dataset.ts';
 import { bytesOf } from '../../../data/tensors.ts';
 import type { Arena } from '../../../memory/arena.ts';
@@ -33,12 +33,12 @@ import type { MfContext } from './prepare.ts';
 import { call } from '../../call.ts';
 import { idsOf, makePiece, partRange } from './spread.ts';
 
-/** Places in the host's memory. */
+/** Addresses in the host's memory. */
 type FirstSide = {
-  /** For each id of the data its row in the model, i32; −1 for a new id. */
+  /** An i32 array that maps each id of the data to its row in the model, or to −1 if it is new. */
   readonly known: number;
   readonly factors: number;
-  /** Place of the biases; 0 for a model without them. */
+  /** 0 for a model without biases. */
   readonly biases: number;
 };
 
@@ -49,7 +49,7 @@ export type FirstRows = {
   readonly mean: number;
 };
 
-/** Place of a tensor, which is read into memory if it has stayed in its files; 0 if there is none of this name. */
+/** Address of a tensor, which is loaded first if it is still on disk. 0 if the model has no such tensor. */
 function placed(arena: Arena, { tensors }: TrainedModel, name: string): number {
   const tensor = tensors.find((one) => one.name === name);
   if (tensor?.files === undefined) return tensor?.at ?? 0;
@@ -102,15 +102,14 @@ export function beginPart(
   });
 }
 
-/** Piece for Σ v of each item, 8 bytes. Its memory later holds what people choose. */
+/** The piece that holds Σ v of each item, 8 bytes each. Its memory is later reused for the choice factors. */
 const sumsPlace = 'itemChoices';
 
 const itemSpread = 0.1;
 
 /**
- * Adds the ratings of this host's user parts to Σ v of item part b, which already has the ratings of earlier hosts: so
- * all terms are added in the order of user parts, however these are distributed. In the end the sums go to the part's
- * host.
+ * Adds the ratings of this host's user parts to Σ v of item part b, which already includes those from earlier hosts.
+ * All terms are thus added in user-part order, on any number of hosts. The last host sends the sums to the owner of b.
  */
 function sumItems(ctx: MfContext, b: number): void {
   const { kernels, arena, state } = ctx;
@@ -126,11 +125,11 @@ function sumItems(ctx: MfContext, b: number): void {
   ctx.pass(sumsPlace, b, workerNear(ctx, grid, users.last < grid ? users.last : b));
 }
 
-/** Place of the biases of all items, on each host: in the memory of `itemPart`, which is no longer needed. */
+/** Address of the biases of item part b. Every host has all item biases, in `itemPart`, which is free by then. */
 const biasesOf = (ctx: MfContext, b: number): number =>
   ctx.buffer('itemPart') + partRange(ctx, 'item', b).first * 4;
 
-/** Sets the first rows of item part b: bias Σ v / (n + 5), factors small and random. */
+/** Initialises the rows of item part b: bias Σ v / (n + 5), factors small and random. */
 function startItems(ctx: MfContext, b: number): void {
   const { kernels, state, options, seed } = ctx;
   const { rowBytes, lanes } = state.shape;
@@ -138,7 +137,7 @@ function startItems(ctx: MfContext, b: number): void {
   const rows = makePiece(ctx, 'items', { side: 'item', part: b, each: rowBytes });
   const [one, sums] = [options.bias ? 0 : -1, ctx.pieces(sumsPlace).at(b)];
   kernels.mf_start_rows(count, rowBytes, lanes, seed, itemSpread, one, ids, sums, rows);
-  // On a single host these sums stay in memory: their place is used again when the items to recommend are chosen.
+  // A single host keeps the piece, because the choice factors reuse its memory.
   if (ctx.hosts.length > 1) ctx.pieces(sumsPlace).drop(b);
   beginPart(ctx, 'item', b, { rows, scale: resultOf(ctx, 'scale') });
   if (!options.bias) return;
@@ -147,7 +146,7 @@ function startItems(ctx: MfContext, b: number): void {
   ctx.share('itemPart', biases - ctx.buffer('itemPart'), count * 4);
 }
 
-/** Sets the first rows of user part a: bias Σ (v − b_i) / (n + 5), factors 0. */
+/** Initialises the rows of user part a: bias Σ (v − b_i) / (n + 5), factors 0. */
 function startUsers(ctx: MfContext, a: number): void {
   const { kernels, arena, state, options, seed } = ctx;
   const { grid, rowBytes, lanes } = state.shape;
@@ -157,7 +156,7 @@ function startUsers(ctx: MfContext, a: number): void {
   arena.wipe(sums, count * 8);
   for (let b = 0; options.bias && b < grid; b++) {
     const { runCount, runs, ix, values } = openGridBlock(ctx, a * grid + b);
-    // The kernel reads the second number of a row, so the address is 4 bytes lower.
+    // The kernel reads the bias from a row's second float, so the address is shifted down by 4 bytes.
     const rows = biasesOf(ctx, b) - 4;
     kernels.mf_user_sums(runCount, 4, runs, ix, values, rows, sums, codeOf(ctx));
   }
@@ -168,13 +167,13 @@ function startUsers(ctx: MfContext, a: number): void {
   beginPart(ctx, 'user', a, { rows, scale: resultOf(ctx, 'scale') });
 }
 
-/** Phases in which sgd sets its first rows. */
+/** Phases in which sgd initialises its rows. */
 export const firstPhases = { sumItems, startItems, startUsers };
 const run: Run<typeof firstPhases> = runPhase;
 
 /**
- * Sets the first rows of items and users. Hosts with user parts pass the sums of the items on, a share of the items at a
- * time: the first host processes share s in step s, the next host in step s + 1.
+ * Initialises the rows of items and users. The item sums are pipelined through the hosts that have user parts, one
+ * share of the items at a time: the first host processes share s in step s, the next host in step s + 1.
  */
 export function* startRows(ctx: Scheduler<MfOptions>): Walk<void> {
   const { grid } = mfShape(ctx);

@@ -1,4 +1,4 @@
-// Users and items of a model by their ids. Small integers are themselves the numbers of rows; other ids are numbered
+// Maps user and item ids to a model's rows. Small integers are used directly as row indices. Other ids are numbered
 // in order of appearance.
 import { SystemError } from '../../../base/errors.ts';
 import type { Ratings } from '../../../data/dataset.ts';
@@ -25,7 +25,7 @@ export function checkId(id: unknown, what: string): asserts id is Id {
   throw new SystemError('ERR_CONFIG', `${what} must be a text or an integer >= 0, got ${found}`);
 }
 
-/** Ids that are integers: each from `base` on has a row, whether it occurs or not. */
+/** Integer ids. Every id in [base, base + size) has a row, whether or not it occurs in the data. */
 export function integers(size: number, base = 0): Ids {
   return {
     size,

@@ -1,6 +1,6 @@
-// Factors and biases of a trained factorization in the order of ids. Training keeps them in another order, as numbers
-// of common rows. They are copied into the order of ids a range at a time, while they are saved or read, so that no
-// second copy of the whole model is needed. Each host has some of the rows.
+// Exposes the trained factors and biases as tensors in id order. Training stores them together in padded rows, in a
+// different order. They are reordered one range at a time as they are saved or read, which avoids a second copy of the
+// whole model. Each host has some of the rows.
 import type { Range } from '../../../base/ranges.ts';
 import type { Ratings } from '../../../data/dataset.ts';
 import { openPieces } from '../../../memory/pieces.ts';
@@ -13,7 +13,7 @@ import type { programOptions } from './options.ts';
 import { call } from '../../call.ts';
 import { rowsShape } from './rows/layout.ts';
 
-/** Consecutive numbers of a table's rows, from number `from` on. */
+/** A slice of each row of a table: `lanes` floats, starting at index `from`. */
 type Lanes = {
   readonly table: string;
   readonly from: number;

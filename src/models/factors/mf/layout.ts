@@ -4,7 +4,7 @@
 //   without biases  [f_1 … f_rank, 0…]             K = lanes padded to 4
 //
 //   grid buffer, one line of 32 bytes per block (a, b), at (a·G + b)·32:
-//     { runs, runCount, ix, values, count, unit, bytes }   counts and offsets, i32; array-store.ts has the place
+//     { runs, runCount, ix, values, count, unit, bytes }   counts and offsets, i32; unit, bytes: see array-store.ts
 import { assert } from '../../../base/assert.ts';
 import { limits } from '../../../base/limits.ts';
 import type { Dataset, Ratings } from '../../../data/dataset.ts';
@@ -21,8 +21,8 @@ export type MfOptions = {
   readonly rank: number;
   readonly lambda: number;
   /**
-   * `lambda`: λ is a multiple of the ratings' standard deviation; `shrinkage`: it is weighted by the unexplained
-   * share of the variance.
+   * Marks options that are scaled by the data. `lambda`: λ is multiplied by the ratings' standard deviation.
+   * `shrinkage`: the shrinkage is weighted by the unexplained share of the variance.
    */
   readonly relative: { readonly lambda: boolean; readonly shrinkage: boolean };
   readonly shrinkage: number;
@@ -34,7 +34,7 @@ export type MfOptions = {
   /** Grid size G; 0 chooses it from the data. */
   readonly blocks: number;
   readonly test: Ratings | undefined;
-  /** Ratings are counts, and missing ones count as weak zeros. */
+  /** Implicit feedback: ratings are counts, and missing ones are zeros with low confidence. */
   readonly implicit: boolean;
   /** True for als and ccd, which solve one row after the other. */
   readonly byRow?: boolean;
@@ -58,14 +58,14 @@ export const sizeOf = (setup: { readonly data: Dataset }, side: Side): number =>
 /** Data and options, from which all sizes follow. */
 export type Sized<Options = MfOptions> = Pick<Setup<Options>, 'data' | 'options'>;
 
-/** Most items of a part, as they are numbered with u16. */
+/** Maximum number of items in a part, because their indices are u16. */
 export const partItemsMax = 65_536;
-/** Slices of a block: in each, items are decayed once. */
+/** Number of slices per block. Weight decay is applied to the items once per slice. */
 export const slices = 4;
 
 export type MfShape = {
   readonly grid: number;
-  /** Numbers of a row before the factors: 2 with biases, else 0. */
+  /** Floats in a row before the factors: 2 with biases, else 0. */
   readonly skip: number;
   readonly lanes: number;
   readonly columns: number;
@@ -125,7 +125,7 @@ export function mfBuffers(setup: Setup<MfOptions>): readonly BufferSpec[] {
   ];
 }
 
-/** Bytes of the numbers of ratings of each user and item: │ users × i32 │ items × i32 │. */
+/** Bytes of the rating counts of all users and items: │ users × i32 │ items × i32 │. */
 export const countBytes = (setup: { readonly data: Dataset }): number =>
   (sizeOf(setup, 'user') + sizeOf(setup, 'item')) * 4;
 
@@ -138,7 +138,7 @@ export function commonBuffers(
   const chunks = blocks.length;
   const testChunks = options.test?.blocks.length ?? 0;
   const perSide = sides.flatMap((side) => [
-    // For each id its place among all rows, and for each place its part. Every host has both, to sort all ratings.
+    // `Rank` maps an id to its row, and `Part` maps a row to its part. Every host needs both to sort the ratings.
     { name: `${side}Rank`, bytes: sizeOf(setup, side) * 4 },
     { name: `${side}Part`, bytes: sizeOf(setup, side) * 4 },
     { name: `${side}Starts`, bytes: (grid + 1) * 4 },
@@ -177,7 +177,7 @@ export const result = {
   passes: 7,
   /** λ of the objective. */
   lambda: 8,
-  /** For als and ccd: most ratings of a row. */
+  /** For als and ccd: the largest number of ratings in one row. */
   longest: 9,
 } as const;
 
@@ -213,6 +213,6 @@ export const lambdaFor = ({ lambda, relative }: MfOptions, deviation: number): n
 /** Usual distances between star ratings. Bit i of a chunk's mask: all its ratings are minimum + ratingSteps[i]·k. */
 export const ratingSteps = [1, 0.5, 0.25, 0.1] as const;
 
-/** Place of {scale, base}, by which coded ratings are decoded; 0 if the grid has f32 ratings. */
+/** Address of the {scale, base} that decodes quantised ratings; 0 if the grid has f32 ratings. */
 export const codeOf = (ctx: Buffers): number =>
   resultOf(ctx, 'step') === 0 ? 0 : ctx.buffer('code');

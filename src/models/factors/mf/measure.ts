@@ -34,8 +34,8 @@ function sortTest(ctx: MfContext, index: number): void {
 }
 
 /**
- * Computes Σ e² and Σ |e| of user part a's test ratings, in the units of the ratings. The rows of als and ccd have
- * these units, too.
+ * Computes Σ e² and Σ |e| of user part a's test ratings, in the units of the ratings. Only sgd needs rescaling: the
+ * rows of als and ccd are already in these units.
  */
 function measureTest(ctx: MfContext, a: number): void {
   const { arena, state, options } = ctx;

@@ -4,7 +4,7 @@
 //   implicit    Σ_(u,i) c_ui (t_ui − p_u·q_i)² + λ (Σ_u ‖p_u‖² + Σ_i ‖q_i‖²)     over all pairs
 //               c_ui = 1 + a r_ui, t_ui = 1 where r_ui > 0, else c = 1 and t = 0
 //               (Hu, Koren and Volinsky 2008)
-//   warm start  factors and biases of the users and items that the model has; new ones begin as usual
+//   warm start  known users and items keep the model's factors and biases; new ones are initialised as usual
 //   solvers     sgd on a rotation schedule: src/models/factors/mf/sgd.ts
 //               als and ccd, row by row: src/models/factors/mf/rows/program.ts
 import type { Ratings } from '../../../data/dataset.ts';
@@ -117,7 +117,7 @@ async function train(session: Session, request: MfRequest): Promise<Learnt> {
           tolerance: options.tolerance,
           passes: found('passes'),
         }
-      : // SGD ends after its passes, with steps of length 0: its distance from the optimum is unknown.
+      : // SGD has no stopping criterion: its step size decays to 0, and its distance from the optimum is unknown.
         { converged: null, tolerance: null, passes: options.passes };
   return {
     run: done,
@@ -203,7 +203,6 @@ export const mf = defineModel({
   takesPairs: ({ implicit }) => implicit,
   defaultPasses: `${defaultPasses.sgd} (sgd; up to 40 of few ratings), ${defaultPasses.als} (als, ccd)`,
   tolerance: leastFall(defaultTolerance),
-  // Training evaluates test ratings itself.
   options,
   unused: unusedOf,
   mustNotSpill: () => undefined,
@@ -211,6 +210,7 @@ export const mf = defineModel({
   spreads: () => true,
   writes: mfWrites,
   train,
+  // Training evaluates the test ratings itself.
   test: false,
   evaluate,
   predict,

@@ -1,5 +1,5 @@
-// Memory and disk space of a training, computed from the sizes of its ratings. By these, `choose` in
-// src/jobs/memory/training.ts decides where the ratings are stored.
+// Memory and disk space of a training, computed from the sizes of its ratings. `choose` in
+// src/jobs/memory/training.ts uses them to decide where the ratings are stored.
 import type { Ratings } from '../../../data/dataset.ts';
 import { spare } from '../../../data/rows/rooms.ts';
 import type { AnyProgram, Setup } from '../../../program/program.ts';

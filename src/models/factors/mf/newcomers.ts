@@ -1,11 +1,11 @@
-// New users with ratings that are not in the training data. Items stay as they are: one least-squares step computes
-// the users' rows for predicting ratings, and a sum over their items the rows for ranking
+// Fold-in of new users, whose ratings are not in the training data. Item factors stay fixed. One least-squares solve
+// gives a user's row for predicting ratings. A sum over the user's items gives the row for ranking
 // (assembly/models/mf-choices.ts).
 //
 //   explicit   Σ_i (r_i − μ − b_i − b − p·q_i)² + ρ (b² + ‖p‖²)      ρ = λ n + k mean(q²)
 //   implicit   Σ_i c_i (t_i − p·q_i)² + λ ‖p‖²                       over all items, as in model.ts
 //
-// k: the shrinkage of sgd, which counts like k ratings of 0 for every row. λ and k are those of the training.
+// k: the shrinkage of sgd, which counts like k ratings of 0 for every row. λ and k come from the training.
 import type { OwnRating, Session, TrainedModel } from '../../contract/model.ts';
 import { factsOf, fitOf, rankingFactors, rowBytesOf, type Facts } from './packed.ts';
 
@@ -22,7 +22,7 @@ function momentsOf({ host }: Session, facts: Facts, items: number): number {
   return moments;
 }
 
-/** Places of the items' packed rows, and for the users' rows, one after the other. */
+/** Addresses. `items`: the packed item rows. `to`: the output, one row per user. */
 type Places = { readonly items: number; readonly to: number };
 
 /** Writes the users' rows for predicting ratings. */

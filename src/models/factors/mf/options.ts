@@ -1,4 +1,4 @@
-// The options of mf, and the options of its programs that follow from them.
+// The options of mf, and how its programs' options are derived from them.
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import type { Ratings } from '../../../data/dataset.ts';
@@ -15,9 +15,9 @@ const [updatesMin, sgdPassesMax] = [200_000, 40];
 export const defaultTolerance = 1e-4;
 const defaultShrinkage = 5;
 /**
- * Default λ as a multiple of the ratings' standard deviation, except for implicit counts: λ weighs products of
- * factors, which grow with the ratings, against squares of ratings. als and ccd reach the minimum and need more
- * regularization than SGD, which stops before.
+ * Default λ, as a multiple of the ratings' standard deviation (absolute for implicit counts). It must scale because the
+ * penalty grows linearly with the ratings, while the squared error grows quadratically. als and ccd reach the minimum,
+ * so they need more regularization than SGD, which stops early.
  */
 const defaultLambda = { sgd: 0.02, als: 0.05, ccd: 0.05, implicit: 0.02 } as const;
 
@@ -104,8 +104,8 @@ function learningRateFor({ users, items, count }: Ratings): number {
 }
 
 /**
- * Default number of factors. With few items, many factors overfit counts: about 0.4 √items recommend best, on 60 to
- * 1,682 films of MovieLens 100K as on 100 to 1,600 words of news.
+ * Default number of factors. With few items, many factors overfit counts. About 0.4 √items gave the best
+ * recommendations, both on 60 to 1,682 films of MovieLens 100K and on 100 to 1,600 words of news.
  */
 function rankFor({ data: { items }, from }: MfRequest, implicit: boolean): number {
   if (from !== undefined) return factsOf(from).rank;
@@ -166,7 +166,7 @@ export function programOptions(request: MfRequest) {
     ...common(request, given),
     byRow: true,
     solver,
-    // By default an average count doubles the confidence of a missing one.
+    // By default a pair with the mean count has twice the confidence of a missing pair.
     confidence: given.implicit ? (given.confidence ?? 1 / (request.data.mean || 1)) : 0,
     nonNegative: given.nonNegative,
     subspace: given.subspace,

@@ -1,5 +1,5 @@
-// The facts of a saved factorization, and its rows packed for predictions: one row after the other, padded, with the
-// biases as numbers of the rows.
+// The facts of a saved factorization, and its rows packed for prediction: consecutive, padded, and with the biases
+// stored inside the rows.
 import type { Ratings } from '../../../data/dataset.ts';
 import { sizeOf } from '../../../data/tensors.ts';
 import type { Arena } from '../../../memory/arena.ts';
@@ -10,7 +10,7 @@ import { runsOf, windowsOf } from '../../contract/windows.ts';
 import { align } from '../../../memory/address.ts';
 import { likedFrom } from './ranking.ts';
 
-/** Factors by which items are ranked, besides those that predict ratings: see assembly/models/mf-choices.ts. */
+/** Describes the choice factors, a second set of factors that ranks items: see assembly/models/mf-choices.ts. */
 export type Choices = {
   readonly rank: number;
   /** Standard deviation of the training ratings. */
@@ -24,13 +24,13 @@ export type Facts = Pick<
 > & {
   readonly rank: number;
   readonly bias: boolean;
-  /** Absent in models of counts and of earlier versions, which rank items by their predictions. */
+  /** Absent in implicit models and models saved by older versions. Those rank items by predicted rating. */
   readonly choices?: Choices;
 };
 
 export const factsOf = (trained: TrainedModel) => trained.facts as Facts;
 
-/** States the facts and tensors of a model: see src/models/contract/stored.ts. */
+/** Declares the facts and tensors of a model: see src/models/contract/stored.ts. */
 export function mfState(stored: Stored): void {
   const [users, items] = [stored.count('users', 1), stored.count('items', 1)];
   const rank = stored.count('rank', 1);
@@ -70,7 +70,7 @@ export function fitOf(trained: TrainedModel): Fit {
   return { lambda: (0.05 * (maximum - minimum)) / 4, confidence: 0, shrinkage: 0 };
 }
 
-/** The lowest rating that means that a user likes an item. */
+/** The lowest rating that counts as "liked". */
 export function leastLiked(trained: TrainedModel): number {
   const { minimum, maximum, mean } = factsOf(trained);
   const { confidence, mean: own } = fitOf(trained);
@@ -101,7 +101,7 @@ export function rankingFactors(trained: TrainedModel): Factors {
 export const rowBytesOf = ({ rank, bias }: Pick<Factors, 'rank' | 'bias'>) =>
   align(rank + (bias ? 2 : 0), 4) * 4;
 
-/** Yields rows of a tensor with their new places. `only`: the needed rows, in their new order; −1 leaves a place free. */
+/** Yields the rows listed in `only`, each with its index in `only` as the new row index. Entries of −1 are skipped. */
 function* someOf(arena: Arena, tensor: Tensor, only: readonly number[]): ReturnType<typeof runsOf> {
   const { rowBytes } = sizeOf(tensor);
   const { files, lay } = tensor;
@@ -126,7 +126,7 @@ function* filedRuns(arena: Arena, tensor: FiledTensor): ReturnType<typeof runsOf
   }
 }
 
-/** Makes rows [b, 1, f…] of users and [1, b, f…] of items from a model's tensors, for mf_predict. `only`: see someOf. */
+/** Packs a model's tensors for mf_predict: user rows [b, 1, f…], item rows [1, b, f…]. `only`: see `someOf`. */
 export function packRows(
   session: Session,
   trained: TrainedModel,

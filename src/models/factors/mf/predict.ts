@@ -20,15 +20,15 @@ export type Scorer = {
   readonly scale?: number;
   readonly low: number;
   readonly high: number;
-  /** Places of padded rows. */
+  /** Addresses of the padded rows. */
   readonly users: number;
   readonly items: number;
-  /** Places of the numbers of the rows by id; 0 where a row has the number of its id. */
+  /** Addresses of the maps from id to row index. 0 if the id is the row index. */
   readonly userRows: number;
   readonly itemRows: number;
 };
 
-/** Predicts some ratings. `out`, `sums`: places of the predictions and of the sums of errors; 0 if not wanted. */
+/** Predicts some ratings. `out`, `sums`: addresses for the predictions and the error sums; 0 if not wanted. */
 export function predictRatings(
   ctx: Pick<Context<unknown>, 'kernels'>,
   { bias, scale = 1, userRows: userRow, itemRows: itemRow, ...scorer }: Scorer,
@@ -79,7 +79,8 @@ export const mfPredict = defineProgram<MfPredictOptions, PartitionWork, RatingRe
 });
 
 /**
- * `only`: rows of the users or items that occur in the data. `places`: place of a list with each row's index in `only`.
+ * Finds the users or items that occur in the data. `only`: their rows. `places`: address of an i32 array that maps each
+ * row to its index in `only`, or to −1.
  */
 export function rowsIn(
   { host: { arena } }: Session,

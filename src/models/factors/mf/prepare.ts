@@ -1,6 +1,6 @@
 // Preparation of the ratings: counts them, puts users and items in the order in which they are trained, cuts both into
 // parts, sorts the ratings by parts, and builds the grid. The kernels and a drawing are in assembly/models/mf-grid.ts.
-// Every phase writes separate places, so the result does not depend on the distribution of work.
+// The tasks of a phase write to disjoint memory, so the result does not depend on how the work is distributed.
 import type { Range } from '../../../base/ranges.ts';
 import type { RatingBlock } from '../../../data/dataset.ts';
 import { ownRatingReader, triple, type RatingReader } from '../../../data/rows/rating-reader.ts';
@@ -40,7 +40,7 @@ export type MfContext = PushContext<MfOptions, MfState>;
 export type MfState = {
   readonly shape: MfShape;
   readonly host: number;
-  /** Places of this worker's counts, and of its memory for sorting a chunk. */
+  /** Addresses of this worker's counts, and of its scratch memory for sorting a chunk. */
   readonly counts: number;
   readonly work: number;
   readonly ratings: RatingReader;
@@ -68,7 +68,7 @@ export function startWorker(
   };
 }
 
-/** Counts n_u and n_i in a chunk; also Σ r and Σ r², and the rating steps that fit. */
+/** Counts n_u and n_i in a chunk. Also computes Σ r and Σ r², and which `ratingSteps` fit all its ratings. */
 function countChunk(ctx: MfContext, index: number): void {
   const { kernels, arena, state } = ctx;
   const { blocks, users, minimum } = ratingsOf(ctx);
@@ -84,13 +84,13 @@ function countChunk(ctx: MfContext, index: number): void {
   ctx.share('chunkSteps', index * 4, 4);
 }
 
-/** Places of the sums of the counts, on the scheduler's host. */
+/** Addresses of the total rating counts per user and per item, on the scheduler's host. */
 export function countsOf(ctx: Pick<Context<unknown>, 'pieces' | 'data'>) {
   const user = ctx.pieces('counts').at(0);
   return { user, item: user + sizeOf(ctx, 'user') * 4 };
 }
 
-/** Writes the number of a part for each of its rows. */
+/** Fills in the row-to-part maps for the rows of one part. */
 function markPart(ctx: MfContext, part: number): void {
   for (const side of sides) {
     const { first, last } = partRange(ctx, side, part);
@@ -99,7 +99,7 @@ function markPart(ctx: MfContext, part: number): void {
   }
 }
 
-/** The ratings of this host's parts in a sorted chunk. `ends`: place of the ends of the parts in the chunk. */
+/** The ratings of this host's parts in a sorted chunk. `ends`: address of the parts' end offsets in the chunk. */
 export function ownRatings(ctx: MfContext, ends: number): Range {
   const { first, last } = hostParts(ctx, ctx.state.shape.grid, ctx.state.host);
   const endOf = (part: number) => (part < 0 ? 0 : ctx.arena.i32[ends / 4 + part]!);
@@ -107,7 +107,7 @@ export function ownRatings(ctx: MfContext, ends: number): Range {
 }
 
 /**
- * Rewrites a chunk in place: ids become places in the training order, and ratings are sorted by the parts of `side`.
+ * Rewrites a chunk in place: ids become row indices in training order, and ratings are sorted by the parts of `side`.
  * `isLast`: afterwards this host reads only the ratings of its own parts.
  */
 function partitionChunk(
@@ -154,7 +154,7 @@ type Order = {
   readonly grid: number;
   /** Seed of the shuffle of each side; 0: ids stay in their order. */
   readonly seeds: Readonly<Record<Side, number>>;
-  /** Cost of a row besides its ratings, as a number of ratings. */
+  /** Fixed cost per row for load balancing, in units of one rating. */
   readonly each: number;
   readonly itemsMax?: number;
 };
@@ -203,7 +203,7 @@ export function* orderSides(
   yield* run('mark', everywhere(ctx, grid));
 }
 
-/** The ratings of a part in one chunk: their number, and the places of their users, items and values. */
+/** The ratings of a part in one chunk: their count, and the addresses of their users, items and values. */
 type Segment = Readonly<Record<'chunk' | 'count' | 'user' | 'item' | 'value', number>>;
 
 type Sorted = {
@@ -241,7 +241,7 @@ export function testSegments(ctx: MfContext, a: number, each: (segment: Segment)
   eachSegment(ctx, { blocks, reader: ctx.state.testRatings, ends: 'testEnds' }, a, each);
 }
 
-/** Builds the blocks (a, 0 … G−1): counts the runs, sets their places, and writes the ratings. */
+/** Builds the blocks (a, 0 … G−1): counts the runs, sets their offsets, and writes the ratings. */
 export function buildPart(ctx: MfContext, a: number): void {
   const { kernels, arena, state } = ctx;
   const { store, shape } = state;
@@ -308,6 +308,6 @@ export function buildPart(ctx: MfContext, a: number): void {
     const line = [runsAt, runCount, ixAt, valuesAt, count, unit, bytes];
     arena.i32.set(line, (ctx.buffer('grid') + (a * grid + b) * gridLine) / 4);
   });
-  // The scheduler balances the work by these counts. The places in the lines are only valid on this host.
+  // The scheduler balances the work by these counts. The addresses in the lines are only valid on this host.
   ctx.share('grid', a * grid * gridLine, grid * gridLine);
 }

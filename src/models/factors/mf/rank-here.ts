@@ -27,7 +27,7 @@ type MfRankOptions = {
   readonly itemRows: number;
   /** items × i32, the most popular first. */
   readonly popular: number;
-  /** Ends of the lists, and the lists themselves: for each user first the liked items, then the known ones. */
+  /** End offsets of the lists, and the concatenated lists. Each user has two: liked items, then known items. */
   readonly ends: number;
   readonly lists: number;
   readonly users: number;
@@ -92,14 +92,14 @@ function itemsOf(
   return [...found.values()];
 }
 
-/** Puts numbers into the arena. */
+/** Copies integers into the arena, and returns their address. */
 function place({ host }: Session, numbers: ArrayLike<number>): number {
   const at = host.arena.allocate(numbers.length * 4 + 16);
   host.arena.i32.set(numbers, at / 4);
   return at;
 }
 
-/** Items by their numbers of training ratings; models of earlier versions lack these numbers, and get those of `seen`. */
+/** Items by descending count of training ratings. Older models lack the counts, so `seen` is counted instead. */
 async function popularOf(session: Session, trained: TrainedModel, seen: Ratings) {
   const { items } = factsOf(trained);
   const { i32 } = session.host.arena;

@@ -21,7 +21,7 @@ import { partRange, placeOfAll, shownAt } from './spread.ts';
 /** Returns the items that a user has rated in the training data. */
 type Known = (users: readonly number[]) => (user: number) => ArrayLike<number>;
 
-/** Writes the places of the items, the most popular first. */
+/** Writes the row indices of the items to the buffer `popular`, the most popular first. */
 export function orderPopular(ctx: Scheduler<MfOptions>): void {
   const { items } = ratingsOf(ctx);
   const cells = (at: number) => ctx.arena.i32.subarray(at / 4, at / 4 + items);
@@ -31,7 +31,7 @@ export function orderPopular(ctx: Scheduler<MfOptions>): void {
   ctx.share('popular', 0, items * 4);
 }
 
-/** Adds up the parts' sums, in their order, for all hosts. */
+/** Adds up the parts' sums in order, and shares the totals with all hosts. */
 export function sumRanks(ctx: Scheduler<MfOptions>, grid: number): void {
   const { f64 } = ctx.arena;
   const [parts, all] = [ctx.buffer('ranks') / 8, ctx.buffer('ranking') / 8];
@@ -42,7 +42,7 @@ export function sumRanks(ctx: Scheduler<MfOptions>, grid: number): void {
   ctx.share('ranking', 0, rankCells * 8);
 }
 
-/** Calls `each` for every test rating of the part from which the user likes the item, with the places of both. */
+/** Calls `each` with the user's and the item's row index for every test rating of the part that counts as liked. */
 function eachLiked(ctx: MfContext, part: number, each: (user: number, item: number) => void): void {
   const { i32, f32 } = ctx.arena;
   const [userRank, itemRank] = [ctx.buffer('userRank') / 4, ctx.buffer('itemRank') / 4];
@@ -69,7 +69,7 @@ function likedOf(ctx: MfContext, part: number, most: number): ReadonlyMap<number
   return liked;
 }
 
-/** Ranks items for users of a part, by the rows for choices; for counts, by the rows that predict the counts. */
+/** Ranks items for the users of a part. Uses the choice factors, or the main factors for implicit feedback. */
 function rankPart(ctx: MfContext, part: number, knownOf: Known): void {
   const { kernels, arena, state, options } = ctx;
   const { items } = ratingsOf(ctx);
@@ -118,7 +118,7 @@ export function rankRowsPart(ctx: RowsContext, part: number): void {
   const { starts, ids } = readLine(ctx, openPart(ctx, 'user', part));
   const needs = needsOf(ctx, 'user', part);
   const { items } = ratingsOf(ctx);
-  // With several hosts, ids count among the items this host needs; here they are converted to places among all items.
+  // On several hosts, `ids` index only the items that this host needs. This builds the map to global row indices.
   const room = state.rooms.take(16 + (needs === 0 ? 0 : 4 * kernels.mf_needed(items, needs)));
   if (needs !== 0) {
     kernels.mf_near_rows(0, items, 4, 4, needs, ctx.buffer('itemRank'), room.at);

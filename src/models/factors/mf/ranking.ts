@@ -1,6 +1,6 @@
-// Ranking metrics of the first k recommendations. Recommended are the items with the best scores that a user has not
-// rated in the training data; they are compared with the items that this user liked in the test set. Metrics are
-// means over all users who liked such items:
+// Ranking metrics of the top k recommendations. A user is recommended the best-scoring items that they have not rated
+// in the training data. These are compared with the items that the user liked in the test set. Metrics are means over
+// all users with at least one such liked item:
 //
 //   precision  hits / k      recall  hits / liked      ndcg  Σ_hits 1/log2(1 + place) / its maximum
 //
@@ -13,34 +13,34 @@ import type { Metrics } from '../../contract/options.ts';
 
 /** k: number of items that are recommended to each user. */
 export const offered = 10;
-/** Limits of the number of users whose recommendations count: means over 10,000 are off by 0.003, 1,000 by 0.01. */
+/** Bounds on the number of users sampled. The sampling error is about 0.01 for 1,000 users, and 0.003 for 10,000. */
 const [rankedUsersMin, rankedUsersMax] = [1000, 10_000];
-/** Number of scores, each of a user and an item, that take a core about ten seconds. */
+/** Budget of user–item scores: about ten seconds on one core. */
 const rankedScores = 1e9;
 
-/** Most users whose recommendations are compared. For counts these are all users, as far as the time allows. */
+/** Maximum number of users to evaluate. For implicit feedback only the `rankedScores` budget limits it. */
 export function rankedUsers(items: number, isImplicit: boolean): number {
   const affordable = Math.max(rankedUsersMin, rankedScores / items);
   return isImplicit ? affordable : Math.min(rankedUsersMax, affordable);
 }
 
 const measures = ['ndcg', 'precision', 'recall'] as const;
-/** Number of sums: the number of users, the metrics of the model, and those of the most popular items. */
+/** Number of sums: the user count, the model's metrics, and the popularity baseline's metrics. */
 export const rankCells = 1 + 2 * measures.length;
 
-/** The lowest rating that means that a user likes an item: above 0 for counts, else the mean of the ratings. */
+/** The lowest rating that counts as "liked": anything above 0 for counts, else the mean rating. */
 export function likedFrom({ mean }: Pick<Ratings, 'mean'>, implicit: boolean): number {
   // If all ratings are equal, their computed mean may be slightly higher.
   return implicit ? Number.MIN_VALUE : mean - 1e-6 * Math.abs(mean);
 }
 
-/** Selects about `most` of the users, at equal distances. */
+/** Selects about `most` evenly spaced users. */
 export function evenly<T>(users: readonly T[], most: number): readonly T[] {
   const step = Math.max(1, Math.ceil(users.length / most));
   return users.filter((_, place) => place % step === 0);
 }
 
-/** Numbers of the items, from the one with most ratings on. */
+/** Item indices by descending rating count. */
 export function byPopularity(counts: Int32Array): Int32Array {
   return Int32Array.from(counts, (_, item) => item).sort(
     (a, b) => (counts[b] ?? 0) - (counts[a] ?? 0) || a - b,
@@ -61,7 +61,7 @@ function scoresOf(top: ArrayLike<number>, liked: ReadonlySet<number>, k: number)
   return [gained / most, hits / k, hits / liked.size] as const;
 }
 
-/** A user with liked items in the test set; `row` is the place of the factors. */
+/** A user with liked items in the test set; `row` is the address of the user's factors. */
 export type RankedUser = {
   readonly row: number;
   readonly liked: ReadonlySet<number>;
@@ -81,7 +81,7 @@ type Offer = {
   poll(): void;
 };
 
-/** Bytes of a mark for each item, and of the best items with their scores. */
+/** Scratch size: a one-byte mark for each item, plus the top k items with their scores. */
 export const offerBytes = (items: number, k: number) => items + 16 + k * 8;
 
 /** Buffers for the metrics in a training: sums of each part, and of all parts. */

@@ -1,5 +1,5 @@
-// Finds the items that users are most likely to choose and to like, and predicts their ratings; and items that are
-// similar. Each partition has some of the users, and searches all items for each.
+// Finds the items that users are most likely to choose and to like, and predicts their ratings. Also finds similar
+// items. Each partition has some of the users, and searches all items for each.
 import { SystemError } from '../../../base/errors.ts';
 import type { Ratings } from '../../../data/dataset.ts';
 import { placeIntegers, upTo } from '../../../data/lists.ts';
@@ -48,8 +48,8 @@ type MfRecommendOptions = {
 type Asked = Omit<MfRecommendOptions, 'ranking' | 'ratings'>;
 
 /**
- * The score of an item is pulled towards the mean, as if this many further ratings were at the mean. Default: the
- * mean number of ratings per item, but at least this.
+ * An item's score is shrunk towards the mean, as if it had extra ratings equal to the mean. Their count is the average
+ * number of ratings per item, but at least `priorMin`.
  */
 const priorMin = 5;
 
@@ -63,7 +63,7 @@ const foundAt = ({ i32, f32 }: Arena, at: number, top: number, count: number): R
     score: f32[at / 4 + top + i]!,
   }));
 
-/** Places of the lists of all users and of their lengths, and of scratch. */
+/** Addresses of the users' result lists, of their lengths, and of scratch memory. */
 type Search = Readonly<Record<'found' | 'counts' | 'scratch', number>>;
 
 const scratchBytes = ({ size, top }: Asked) => align(size, 16) + top * 4 + 16;
@@ -71,7 +71,7 @@ const scratchBytes = ({ size, top }: Asked) => align(size, 16) + top * 4 + 16;
 type Tools = Pick<Session['host'], 'arena' | 'kernels'>;
 type Searched = Search & { readonly k: number };
 
-/** Writes the items of the list of user number `k`. */
+/** Finds the top items for `users[k]`, and writes them to that user's list. */
 function search(
   { arena, kernels }: Tools,
   { size, ranking, rare, top, users }: Omit<MfRecommendOptions, 'ratings'>,
@@ -86,7 +86,7 @@ function search(
   arena.i32[counts / 4 + k] = count;
 }
 
-/** Writes the predicted ratings of the list of user number `k`. `item`: place of the items' rows, if not their numbers. */
+/** Predicts the ratings of the list of `users[k]`. `item`: address of row indices to use instead of the list's. */
 function rate(
   tools: Tools,
   { size, ratings, top, users }: MfRecommendOptions,
@@ -140,7 +140,7 @@ async function rareItems(session: Session, trained: TrainedModel, least: number)
 /** Number of users whose mean represents an average user, if rows are in files. */
 const averagedUsers = 10_000;
 
-/** Rows of the users, one after the other; if they are in files, only a sample at equal distances. */
+/** The user rows to average, contiguous in memory: all of them, or an evenly spaced sample if they are on disk. */
 function averagedRows({ host: { arena } }: Session, { tensors }: TrainedModel, name: string) {
   const tensor = tensors.find((one) => one.name === name)!;
   const { files, at } = tensor;
@@ -156,8 +156,8 @@ function averagedRows({ host: { arena } }: Session, { tensors }: TrainedModel, n
 }
 
 /**
- * Scores of the items for an average user: rows of 16 bytes, which begin with the score as f32. `counts`: place of
- * the items' numbers of ratings; low ones reduce the score. 0: no score is reduced.
+ * Scores of the items for an average user: rows of 16 bytes, which begin with the score as f32. `counts`: address of
+ * the items' rating counts, used to shrink the scores of rare items. 0 turns the shrinkage off.
  */
 function scoreItems(
   session: Session,
@@ -207,8 +207,8 @@ function bestLiked(
 }
 
 /**
- * Returns a function that tells users with ratings from unused integers between them. Models of earlier versions do
- * not record this: there, rows of unused integers are 0.
+ * Returns a predicate that is true for users with ratings, and false for gaps in the integer ids. Models saved by older
+ * versions do not record this, so an all-zero row counts as a gap.
  */
 async function ratedUsers(
   { host }: Session,
@@ -240,7 +240,7 @@ const noRatings = {
   itemBase: 0,
 } as const;
 
-/** The users whose rows are needed: known users by their rows in the model, followed by new users with their ratings. */
+/** The users to recommend for. `known`: their row indices in the model. `newcomers`: the ratings of new users. */
 type Guests = {
   readonly known: readonly number[];
   readonly newcomers: readonly (readonly OwnRating[])[];
@@ -287,7 +287,7 @@ function packBoth(
   return { ratings, ranking };
 }
 
-/** Writes the lists of all users; returns their places. */
+/** Writes the lists of all users, and returns their addresses. */
 async function searchAll(session: Session, trained: TrainedModel, asked: Asked, guests: Guests) {
   const { host } = session;
   const { arena } = host;
@@ -300,7 +300,7 @@ async function searchAll(session: Session, trained: TrainedModel, asked: Asked, 
     await runHere(session, mfRecommend, { data, partitions: host.threads, options });
   }
   if (users.length !== 1) return lists;
-  // One user, as a service asks, takes less time than to ask a thread.
+  // A single user, the usual request in a service, is handled in this thread: that is faster than starting a run.
   const one = { ...lists, scratch: arena.allocate(scratchBytes(asked)), k: 0 };
   if (guests.newcomers.length > 0) {
     const options = { ...asked, ...packBoth(session, trained, guests) };

@@ -13,9 +13,9 @@
 // training diverges. Differences from plain SGD:
 //
 //   steps      of popular items are shorter (s_i)
-//   prior      c/n_u counts like c ratings of 0, which pulls rows with few ratings towards 0. `--shrinkage 0` turns it off; the
-//              objective has no such term. The prior guards against noise, so its weight depends on the noise: w = min(1, 2 ē²),
-//              with ē² the mean squared error of the pass before; w = 1 if --shrinkage is given
+//   prior      c/n_u acts like c extra ratings of 0, which pulls rows with few ratings towards 0. `--shrinkage 0` turns
+//              it off; the objective has no such term. The prior guards against noise, so its weight depends on the
+//              noise: w = min(1, 2 ē²), with ē² the previous pass's mean squared error; w = 1 if --shrinkage is set
 //   biases     start at their damped means
 //
 // bench/solvers.bench.ts measures the gain from prior and biases. Four ratings of one user are one mini-batch.
@@ -77,7 +77,7 @@ import { idsOf, makePiece, passItems, rowsOf, savedRows, showItems, sidePieces }
 function planUnits(ctx: Scheduler<MfOptions>): void {
   const { blocks, minimum } = ratingsOf(ctx);
   const { mean, deviation } = spreadOfRatings(ctx);
-  // If all ratings are equal, their deviation is 0, by which nothing can be divided.
+  // Avoids a division by zero if all ratings are equal.
   const scale = deviation > 1e-12 ? deviation : 1;
   const masks = ctx.buffer('chunkSteps') / 4;
   const mask = ctx.arena.i32
@@ -91,7 +91,7 @@ function planUnits(ctx: Scheduler<MfOptions>): void {
   ctx.share('results', 0, resultsBytes);
 }
 
-/** Step sizes of `count` rows. */
+/** Addresses of the per-row `decay`, `prior` and step size (`base`) arrays of a part with `count` rows. */
 function ratesOf(ctx: MfContext, side: Side, part: number, count: number) {
   const decay = ctx.pieces(`${side}Rates`).at(part);
   const prior = decay + count * 4;
@@ -116,8 +116,8 @@ function makeRates(ctx: MfContext, side: Side, part: number): void {
 type Step = { readonly eta: number; readonly weight: number };
 
 /**
- * SGD on the ratings of a block, or without a step their error; writes Σ e² into `losses`. Afterwards the items go to
- * the host that needs them next. `shows`: the test set will need copies of the items.
+ * Runs SGD on a block, or only measures its error if `step` is undefined. Writes Σ e² to `losses`, then sends the items
+ * to the host that needs them next. `shows`: the test set will need copies of the items.
  */
 function workOnBlock(
   ctx: MfContext,
@@ -200,7 +200,7 @@ type State = { tried: number; pass: number; weight: number };
 const rateOf = ({ learningRate }: MfOptions, { tried }: Pick<State, 'tried'>): number =>
   learningRate / 2 ** tried;
 
-/** Processes each block once, stratum by stratum; then the items are on their first hosts again. Returns the loss. */
+/** Processes each block once, stratum by stratum; the items end up on their original hosts. Returns the loss. */
 function* goRound(ctx: Scheduler<MfOptions>, costs: Costs, state?: State): Walk<number> {
   const { options } = ctx;
   const { grid, rowBytes } = mfShape(ctx);
@@ -221,7 +221,7 @@ function* goRound(ctx: Scheduler<MfOptions>, costs: Costs, state?: State): Walk<
   return sumOf(ctx, 'losses', grid * grid);
 }
 
-/** Begins again with half the learning rate after a divergence. @throws an error if the user has set the rate */
+/** Restarts with half the learning rate. @throws ERR_NOT_FINITE if the user set the rate, or no halvings are left */
 function* beginAgain(ctx: Scheduler<MfOptions>, state: State): Walk<void> {
   if (state.tried === ctx.options.halvings) {
     const where = `tables "users" and "items": the error is not finite`;
@@ -261,7 +261,7 @@ function* trainPasses(ctx: Scheduler<MfOptions>, costs: Costs): Walk<void> {
   });
 }
 
-/** Computes the objective of the header, in the units of the ratings. */
+/** Computes the objective at the top of this file, in the units of the ratings. */
 function* finish(ctx: Scheduler<MfOptions>, costs: Costs): Walk<void> {
   const { grid } = mfShape(ctx);
   const loss = yield* goRound(ctx, costs);

@@ -1,18 +1,18 @@
 // The parameters of mf, distributed over the hosts part by part. Users are on the host of their ratings. With sgd
-// items rotate, and are on a host when their block with the host's users is trained:
+// the item parts rotate: each visits a host while that host trains its block with the host's users.
 //
 //   stratum t    the host of user parts p … q has item parts p+t … q+t; then part p+t leaves, part q+t+1 arrives
 //
 //   users, items            the rows: see layout.ts
 //   userIds, itemIds        id and number of ratings of each row, which stay on their host
 //   userChoices, itemChoices    see choices.ts
-//   userRates, itemRates    for sgd: { decay, prior } of each row, and the step size of items, whose rates rotate with them
+//   userRates, itemRates    for sgd: { decay, prior } of each row, plus each item's step size; these rotate with items
 //   userDeltas, itemDeltas  for ccd: see rows/layout.ts
 //
-// Random access needs rows of all parts in one array. A single host trains rows there, so that no copy is needed: the
-// items' rows if there are test ratings, and the rows of both sides if rows are solved one by one (rows/program.ts).
-// With several hosts, each gets copies of the items' pieces for the test ratings: first the rows that predict ratings,
-// and later, in their place, the rows that rank items.
+// Random access needs the rows of all parts in one array. A single host trains directly in that array, which avoids a
+// copy. It does so for items if there are test ratings, and for both sides with als and ccd (rows/program.ts). With
+// several hosts, each gets a copy of all item rows for the test ratings. The copy first holds the main factors, and
+// later the choice factors.
 import type { Range } from '../../../base/ranges.ts';
 import type { Spread } from '../../../program/passes.ts';
 import type { BufferSpec, Context, Setup } from '../../../program/program.ts';
@@ -26,7 +26,7 @@ export type RowName = (typeof rowNames)[number];
 
 const isItems = (name: RowName) => name === 'items' || name === 'itemChoices';
 
-/** True for pieces that are trained in the place where all rows lie one after the other. */
+/** True for pieces that are trained directly in the contiguous array of all rows. */
 const isLearntThere = (
   { hosts, options }: Pick<Setup<MfOptions>, 'hosts' | 'options'>,
   name: string,
@@ -50,7 +50,7 @@ export function shownBuffers(setup: Setup<MfOptions>, rowBytes: number): readonl
     });
 }
 
-/** Byte offset of the first of all rows. */
+/** Address of the contiguous array of all rows. */
 export const shownAt = (
   { buffer, hosts }: Pick<Context<unknown>, 'buffer' | 'hosts'>,
   name: RowName,
@@ -58,7 +58,7 @@ export const shownAt = (
 
 type Tools = Pick<Context<MfOptions>, 'arena' | 'buffer' | 'pieces'>;
 
-/** Range of the places in the training order that belong to a part of a side. */
+/** The row indices, in training order, that belong to a part of a side. */
 export function partRange(
   { arena, buffer }: Pick<Tools, 'arena' | 'buffer'>,
   side: Side,
@@ -68,20 +68,20 @@ export function partRange(
   return { first: arena.i32[at]!, last: arena.i32[at + 1]! };
 }
 
-/** Numbers of pieces by their names, which are "user" and "item" followed by each of `kinds`. */
+/** Declares `grid` pieces under each name. The names are "user" and "item" followed by each of `kinds`. */
 export const sidePieces = (
   grid: number,
   kinds: readonly string[],
 ): Readonly<Record<string, number>> =>
   Object.fromEntries(kinds.flatMap((kind) => sides.map((side) => [side + kind, grid])));
 
-/** Bytes of the rows of a side that are in pieces of their own. */
+/** Bytes per user or item in separately allocated pieces, that is, outside the contiguous arrays. */
 export function rowsBytes(setup: Setup<MfOptions>, side: Side, rowBytes: number): number {
   const own = isLearntThere(setup, `${side}s`) ? 0 : rowBytes;
   return own + (isLearntThere(setup, `${side}Choices`) ? 0 : choiceBytes(setup));
 }
 
-/** Bytes of the pieces that sgd has for each row, if they are not in buffers. */
+/** Total bytes of sgd's pieces, excluding rows that are stored in buffers. */
 export function piecesBytes(setup: Setup<MfOptions>): number {
   const { rowBytes } = mfShape(setup);
   return sides.reduce((sum, side) => {
@@ -90,7 +90,7 @@ export function piecesBytes(setup: Setup<MfOptions>): number {
   }, 0);
 }
 
-/** Rows of all parts, in the form of a saved state. */
+/** Describes the rows of all parts for checkpoints: their sizes and their home workers. */
 export function savedRows(
   ctx: Tools & Pick<Setup<MfOptions>, 'hosts' | 'workers'>,
   { grid, rowBytes }: Pick<MfShape, 'grid' | 'rowBytes'>,
@@ -111,8 +111,8 @@ const pageBytes = 4096;
 const pagesAtOnce = 1024;
 
 /**
- * Writes to each page of a new piece. The system hands out pages at their first use, which for a large piece on a busy
- * machine takes longer than a push may: a kernel that did so would be taken for an endless loop.
+ * Touches each page of a new piece. The OS maps pages on first use. For a large piece on a busy machine that takes
+ * longer than a push is allowed to, so inside a kernel it would be mistaken for an endless loop.
  */
 function touch({ arena, poll }: MfContext, at: number, bytes: number): void {
   for (let page = 0; page * pageBytes < bytes; page++) {
@@ -148,7 +148,7 @@ export function makePiece(
 export function placePart(ctx: MfContext, part: number): void {
   for (const side of sides) {
     makePiece(ctx, `${side}Ids`, { side, part, each: 8 });
-    // In a resumed run, the saved rows need a place.
+    // A resumed run needs this piece to exist, to load the saved rows into it.
     const each = ctx.state.shape.rowBytes;
     if (isLearntThere(ctx, `${side}s`)) makePiece(ctx, `${side}s`, { side, part, each });
   }
@@ -167,12 +167,12 @@ export function rowsOf(ctx: Tools, side: Side, part: number, name = `${side}s`) 
   return { first, count: last - first, rows: ctx.pieces(name).at(part) };
 }
 
-/** Names of rows, and the bytes of one. */
+/** The name of a set of rows, and the size of one row. */
 export type Named = { readonly name: RowName; readonly rowBytes: number };
 
 /**
- * The address at which the first of all users would be if all rows were in one array. Kernels compute the place of a
- * row in part a from its number among all users.
+ * A virtual base address: where user 0 would be if all rows were in one array. Kernels can then address the rows of
+ * part a by their global index.
  */
 export function placeOfAll(ctx: MfContext, a: number, { name, rowBytes }: Named): number {
   const { first, rows } = rowsOf(ctx, 'user', a, name);

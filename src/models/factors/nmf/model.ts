@@ -4,9 +4,9 @@
 //
 // With --weights, a row of weight w counts like w rows, in D and in the penalty of W.
 //
-// The first parts are the positive and the negative sections of singular vectors (Boutsidis and Gallopoulos 2008),
-// both from each vector, so that half as many vectors suffice (Atif et al. 2019); or they are random. A warm start
-// begins with the model's parts.
+// The initial parts are random, or come from NNDSVD: the positive and negative sections of singular vectors (Boutsidis
+// and Gallopoulos 2008). Both sections of each vector are used, so half as many vectors suffice (Atif et al. 2019). A
+// warm start begins with the model's parts.
 import { createPrng } from '../../../base/prng.ts';
 import { partitionsFor } from '../../../base/world.ts';
 import type { Samples } from '../../../data/dataset.ts';
@@ -34,9 +34,9 @@ import { weighing, weightsInMemory, weightsOption } from '../../contract/weighin
 
 const usualLimits = { passes: 500, tolerance: 1e-5 };
 /**
- * Least gain of a pass, as a share of Σ x²/2, unless --tolerance is given. If the parts describe nearly all of the
- * data, the objective is small, and would fall by a large share of itself for hundreds of passes. On six public
- * tables the relative error ‖X − Y‖ / ‖X‖ is then at most 0.0002 higher than after these passes.
+ * Without --tolerance, training also stops when a pass gains at most this share of Σ x²/2. If the parts fit nearly all
+ * of the data, the objective is tiny, and its relative decrease would stay large for hundreds of passes. On six public
+ * tables, stopping early raised the relative error ‖X − Y‖ / ‖X‖ by at most 0.0002.
  */
 const defaultGain = 1e-8;
 
@@ -68,7 +68,7 @@ const penaltyOf = ({ lambda, l1Ratio }: Pick<Facts, 'lambda' | 'l1Ratio'>) => ({
   l2: lambda * (1 - l1Ratio),
 });
 
-/** First parts, rank × d: the positive and the negative section of each singular vector, the largest value first. */
+/** Initial parts, rank × d: the positive and negative sections of the singular vectors, by descending value. */
 async function sections(
   session: Session,
   data: Samples,

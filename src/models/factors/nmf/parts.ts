@@ -12,7 +12,7 @@ import { tensorAt } from '../../contract/begin.ts';
 import type { TrainedModel } from '../../contract/model.ts';
 
 type Parts = Pick<Samples, 'columns' | 'columnNames' | 'base'> & {
-  /** Place of rank × columns f32. */
+  /** Address of rank × columns f32. */
   readonly parts: number;
   /** Share of each part in the sum of all numbers. */
   readonly shares: readonly number[];
@@ -23,7 +23,7 @@ const rowOf = (arena: Arena, { parts, columns }: Pick<Parts, 'parts' | 'columns'
 
 const sumOf = (values: Float32Array) => values.reduce((sum, value) => sum + value, 0);
 
-/** Computes these shares. `weights`: Σ w of each part. */
+/** Each part's share of the sum of all values. `weights`: Σ w of each part. */
 export function partShares(
   arena: Arena,
   { weights, ...parts }: Pick<Parts, 'parts' | 'columns'> & { readonly weights: readonly number[] },
@@ -73,7 +73,7 @@ function partRows(arena: Arena, parts: Parts, { show, words } = usual): TopicRow
     }));
 }
 
-/** @throws ERR_CONFIG for a part or a page that does not exist */
+/** @throws ERR_CONFIG for a part that does not exist, or if a page or documents are requested */
 export function partsListing(
   arena: Arena,
   trained: TrainedModel,

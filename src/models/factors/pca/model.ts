@@ -45,10 +45,10 @@ const options = {
 
 type Request = TrainRequest<Samples, ValuesOf<typeof options>>;
 
-/** Default number of components, and the assumed number for a share of the variance, by which memory is estimated. */
+/** `usual`: default number of components. `sharedMost`: the number assumed in memory estimates if a share is given. */
 const [usual, sharedMost] = [10, 100];
 
-/** Places the scales and means of the columns, and adds up the columns' variances. */
+/** Writes the column scales and means to the arena, and computes the total variance. */
 async function placeColumns(session: Session, data: Samples, standardize: boolean) {
   const { arena } = session.host;
   const { means, deviations } = await spreadOf(session, data);
@@ -75,7 +75,7 @@ const placesOf = (trained: TrainedModel) => ({
   means: tensorAt(trained, 'means'),
 });
 
-/** Place of the vectors whose products with a row are its codes; with --whiten they are scaled. */
+/** Address of the vectors whose products with a row are its codes; with --whiten they are scaled. */
 function codingVectors({ host: { arena, kernels } }: Session, trained: TrainedModel): number {
   const { components, features, ...facts } = trained.facts as Facts;
   const vectors = tensorAt(trained, 'components');
@@ -107,7 +107,7 @@ async function findDirections(
   return { done, gap, count, variances };
 }
 
-/** Finds the directions that explain this share of the variance: repeats the search with twice as many until they do. */
+/** Finds the directions that explain `share` of the variance, doubling their number until they suffice. */
 async function findShare(
   session: Session,
   data: Samples,

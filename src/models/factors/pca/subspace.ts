@@ -25,11 +25,11 @@ import { openTall, tallBytes, type Eigen, type Tall } from '../tall.ts';
 
 export type SubspaceOptions = {
   readonly components: number;
-  /** Places of d f32: the scales s, the means m, and the origin, which is subtracted from dense rows before products. */
+  /** Addresses of d f32 each: the scales s, the means m, and the origin, which is subtracted from dense rows. */
   readonly scales: number;
   readonly means: number;
   readonly origin: number;
-  /** Place of the first vectors, components × d f32; 0: random ones. */
+  /** Address of the initial vectors, components × d f32. 0 means a random start. */
   readonly first: number;
   readonly passes: number;
   readonly tolerance: number;
@@ -37,7 +37,7 @@ export type SubspaceOptions = {
   readonly gaps?: boolean;
 };
 
-/** Number of directions besides the wanted ones, with which the last of these converge sooner. */
+/** Oversampling: extra directions, which make the last wanted ones converge sooner. */
 const spare = 4;
 
 const shapeOf = ({ data, options }: Setup<SubspaceOptions>) => {
@@ -48,7 +48,7 @@ const shapeOf = ({ data, options }: Setup<SubspaceOptions>) => {
 };
 type Shape = ReturnType<typeof shapeOf>;
 
-/** `m`: columns of the basis B; `projected`: Bᵀ C B; `count`: directions in the block, which the next pass adds to B. */
+/** `m`: columns of the basis B; `projected`: Bᵀ C B; `count`: directions that the next pass adds to B. */
 type State = {
   pass: number;
   gap: number;
@@ -107,7 +107,7 @@ function straighten({ tall, basis, block }: Basis, m: number, count: number): nu
   return left;
 }
 
-/** Fills the block with the first directions, given or random, and returns their number. */
+/** Fills the block with the initial directions, given or random, and returns their number. */
 function beginBlock(own: Basis): number {
   const { options, prng, arena } = own.ctx;
   const { d, k, W } = own.shape;
@@ -148,7 +148,7 @@ function publishBlock(own: Basis, { m, count }: State): number {
   return width;
 }
 
-/** Adds the block to the basis, and its product with C, which the pass over the rows left at `sums`, to the images. */
+/** Appends the block to the basis, and C × block to the images. The pass over the rows left that product at `sums`. */
 function joinBlock(own: Basis, state: State, sums: number): void {
   const { ctx, shape, tall, basis, images, block } = own;
   const { d } = shape;
@@ -294,7 +294,7 @@ export const subspaceBytes = (
   { components, partitions }: { readonly components: number; readonly partitions: number },
 ): number => bufferBytes(subspaceProgram, sketched, { options: { components }, partitions });
 
-/** The number of directions that an option asks for, or the usual one. @throws ERR_CONFIG for more than columns */
+/** The requested number of directions, or the default. @throws ERR_CONFIG if it exceeds the number of columns */
 export function atMostColumns(
   { rows, columns }: Samples,
   {

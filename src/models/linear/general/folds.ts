@@ -18,7 +18,7 @@ const usualPath = 12;
 /** A share of λmax, with the mean loss on held-out rows and the standard error of this mean. */
 type Judged = { readonly ratio: number; readonly error: number; readonly standardError: number };
 
-/** Shares of λmax, from 1 down, with equal ratios between neighbours. */
+/** Shares of λmax: a geometric sequence from 1 down to `pathRatio`. */
 const ratiosOf = ({ path, pathRatio }: Values): readonly number[] => {
   const count = path === 0 ? usualPath : Math.max(2, path);
   return Array.from({ length: count }, (_, i) => pathRatio ** (i / (count - 1)));

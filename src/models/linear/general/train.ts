@@ -3,7 +3,7 @@
 //
 //   objective   (1/n) Σ_i c_i f(y_i, z_i) + λ (α ‖β‖₁ + (1−α)/2 ‖β‖²)        z = x·β + b, b is not penalized
 //
-//   poisson, gamma, tweedie   f is half the unit deviance of y from the mean exp(z); with --exposure e from e exp(z)
+//   poisson, gamma, tweedie   f is half the unit deviance of y from the mean: exp(z), or e exp(z) with --exposure e
 //   huber                     f is (y − z)²/2 up to |y − z| = δ, and its tangent beyond
 //
 // The solver of logistic regression minimizes these losses (assembly/logistic/losses.ts). The duality gap is relative

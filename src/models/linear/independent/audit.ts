@@ -1,6 +1,6 @@
-// Measures for --audit whether the columns of two variables in flight correlate. Before a phase begins, all hosts
-// measure its variables and the variables in flight, each host over its own rows. The measures come from the columns,
-// not from the correlations that the filter has stored.
+// --audit: checks whether the columns of any two variables in flight correlate. Before a phase begins, each host
+// computes the sums for its variables and for those in flight, over its own rows. The correlations are computed afresh
+// from the columns, not taken from the filter's cache.
 //
 //   a partition's line   Σ x of `count` variables │ Σ x² │ Σ x_j x_k, `count` for each of `fresh`
 import type { Context } from '../../../program/program.ts';
@@ -14,14 +14,14 @@ import type { PhaseWork } from './worker.ts';
 /** The first `fresh` of `count` variables are about to begin; the other variables are in flight. */
 export type Audit = { readonly count: number; readonly fresh: number };
 
-/** Correlation of each pair in flight, by `pairOf`: Pearson's with an intercept, else the cosine. */
+/** Correlation of each pair in flight, keyed by `pairOf`. It is Pearson's with an intercept, else the cosine. */
 export type Audited = ReadonlyMap<string, number>;
 
 export const pairOf = (j: number, k: number) => `${Math.min(j, k)} ${Math.max(j, k)}`;
 
 type Tools = Pick<Context<unknown>, 'arena' | 'kernels' | 'poll' | 'scratch'>;
 
-/** Writes a partition's line at `out`. `column` has a zero for each row, before the call and after it. */
+/** Writes a partition's line at `out`. `column`: scratch vector of one f64 per row, all zeros before and after. */
 export function measurePairs(
   ctx: Tools,
   { columns, column }: { readonly columns: Columns; readonly column: number },
@@ -47,7 +47,7 @@ export function measurePairs(
   }
 }
 
-/** Measures the variables that are about to begin, in pairs with each other and with `flying`. */
+/** Computes the correlations of the `picked` variables with each other and with the `flying` ones. */
 export function* auditPairs(
   problem: Problem,
   picked: Int32Array,

@@ -18,7 +18,7 @@ export type Certificate = { readonly objective: number; readonly dual: number };
 type At = { readonly t: number; readonly s0: number; readonly s1: number };
 
 const newtonStepsMax = 30;
-/** Tolerance of the mean slope; the scales of the two classes remove the rest. */
+/** Tolerance on the mean slope in `balance`. Rescaling the duals of each class removes the remaining imbalance. */
 const balanced = 1e-12;
 
 /** Measures the loss at the current offset. The workers first apply the changes that they have not received yet. */
@@ -64,7 +64,7 @@ function excess({ ctx, shape, l1, l2 }: Problem, s: number, n: number): number {
   return ctx.kernels.phase_excess(shape.variables, s / n, l1, ctx.buffer('gradient')) / (2 * l2);
 }
 
-/** Scales s to try: 1, and the largest feasible one. */
+/** The values of s to try: the largest feasible one, and also 1 if l2 > 0. */
 function scales({ l1, l2 }: Problem, largest: number): readonly number[] {
   const feasible = largest > l1 ? l1 / largest : 1;
   if (l2 === 0) return [feasible];

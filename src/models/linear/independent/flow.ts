@@ -1,15 +1,15 @@
-// Schedules written as generators, for programs with several works in flight. The generator yields works to send, or
-// the number of works that must have been pulled before it goes on.
+// Schedules written as generators, for programs with several work items in flight. The generator yields either work to
+// send, or the number of work items that must have been pulled before it resumes.
 import type { ScheduleContext } from '../../../program/program.ts';
 
-/** `pulled`: the generator goes on when this number of the works sent so far have been pulled. */
+/** `pulled`: the generator resumes once this many work items have been pulled in total. */
 export type FlowStep<Work> = readonly Work[] | { readonly pulled: number };
 export type Flow<Work, T = void> = Generator<FlowStep<Work>, T, void>;
 
 export type FlowState<Work> = {
   flow: Flow<Work> | undefined;
   pulled: number;
-  /** Number of pulled works that the generator waits for. */
+  /** The value of `pulled` that the generator is waiting for. */
   wanted: number;
 };
 

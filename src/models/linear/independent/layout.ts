@@ -24,7 +24,7 @@ export type PhaseSchedule = {
   readonly threshold: number;
   /** Dynamic schedule: priorities are Δ² instead of |Δ|. */
   readonly squared: boolean;
-  /** Dynamic schedule: the least priority η, as a share of the mean priority. */
+  /** Dynamic schedule: the minimum priority η, as a share of the mean priority. */
   readonly floor: number;
   /** Dynamic schedule: after each certificate, the priorities of all variables are set by the gradient. */
   readonly refresh: boolean;
@@ -45,8 +45,8 @@ export type PhasesOptions = Lambdas & {
   /** The run ends when the gap is at most this share of the objective, or of the objective at w = 0 (`relativeTo`). */
   readonly tolerance: number;
   /**
-   * Makes steps shorter whenever the objective does not fall from one certificate to the next. In the end the steps
-   * are safe for any variables in flight. Without damping a run can diverge, and then reports that.
+   * Shortens the steps whenever the objective does not fall from one certificate to the next. Eventually they are
+   * safe for any set of variables in flight. Without damping a run can diverge, and then reports that.
    */
   readonly damping: boolean;
   readonly relativeTo: 'objective' | 'start';
@@ -60,11 +60,11 @@ export type PhasesOptions = Lambdas & {
   readonly from?: FirstWeights;
 };
 
-/** Cells of a partition's sums, as kernels add them up. The line of a phase ends with the same cells. */
+/** Indices into a partition's sums, as the kernels write them. The line of a phase ends with the same cells. */
 export const cell = { loss: 0, slopes: 1, products: 2, curvature: 2, mass1: 3, mass0: 4 } as const;
 export const cellCount = 6;
 
-/** The returned point; `rows`: rows of `trace`; `start`: objective at w = 0; `values`: number of values of λ. */
+/** The run's results. `rows`: number of rows in `trace`. `start`: objective at w = 0. `values`: number of λ values. */
 export const results = resultsIn('results', [
   'objective',
   'gap',
@@ -145,7 +145,7 @@ export function phasesBuffers(setup: Setup<PhasesOptions>): readonly BufferSpec[
 
 type Places = Context<PhasesOptions>;
 
-/** Place of the lines of a phase. */
+/** Addresses and buffer offsets of a phase's lines in `lists`, `changes` and `sums`. */
 export function slotOf(ctx: Places, phase: number) {
   const { size, slots } = phasesShape(ctx);
   const slot = phase % slots;

@@ -23,11 +23,11 @@ export type Problem = {
   rowWeight: number;
   /** t, which is added to all scores: the intercept, less what the means of the columns contribute. */
   offset: number;
-  /** Factor of the curvatures: 1, or more after steps that were too long. A larger factor makes steps shorter. */
+  /** Damping: multiplies the curvatures, which shortens the steps. It starts at 1, and grows after overshooting. */
   caution: number;
-  /** Number of works sent. */
+  /** Number of work items sent. */
   sent: number;
-  /** Number of phases that have ended; `told`: the number of those whose changes the workers have received. */
+  /** `ended`: number of finished phases. `told`: number of phases whose changes the workers have received. */
   ended: number;
   told: number;
   readonly means: Float64Array;

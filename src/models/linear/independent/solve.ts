@@ -2,12 +2,12 @@
 //
 //   candidates ─▶ moments, where they are not known ─▶ phase ─▶ … pipeline … ─▶ update
 //   update     w_j ← S(h_j w_j − g_j, l1) / (h_j + l2)      each on its own, all of a phase at once
-//   priority   |Δ_j| √h_j: half its square is the least gain of the step
+//   priority   |Δ_j| √h_j: half its square is a lower bound on the step's gain
 //
 // h_j bounds the curvature along variable j: Σ x²/n for the squared loss, a quarter of that for the logistic loss.
-// With an intercept, columns count as centred (x_j − m_j), so that the intercept conflicts with no variable.
-// Standardized columns count as scaled. Neither changes the stored columns. This file solves for one λ; path.ts has
-// the whole run.
+// With an intercept, columns are implicitly centred (x_j − m_j), so that the intercept conflicts with no variable.
+// Standardizing is implicit too: the stored columns never change. This file solves for one λ; path.ts has the whole
+// run.
 import { createPrng } from '../../../base/prng.ts';
 import { createCorrelations, type Correlations } from '../../../schedule/correlations.ts';
 import { createSchedule, type Phase, type Schedule } from '../../../schedule/schedule.ts';
@@ -18,7 +18,7 @@ import { cell, slotOf, trace, traceRowsMax } from './layout.ts';
 import { ask, rowsOf, send, type Problem } from './scheduler.ts';
 import type { PhaseWork } from './worker.ts';
 
-/** A phase in flight. Its sums are complete when `answers` works have been pulled. */
+/** A phase in flight. Its sums are complete once `answers` work items have been pulled. */
 type Flight = Phase & { readonly answers: number; readonly offset: number };
 
 export type Solve = {
@@ -28,12 +28,12 @@ export type Solve = {
   readonly prng: ReturnType<typeof createPrng>;
   readonly flights: Flight[];
   readonly counts: { updates: number; phases: number; turnedDown: number; certificates: number };
-  /** The objective at w = 0, the least objective so far, and the largest lower bound of the optimum. */
+  /** `start`: the objective at w = 0. `best`: the lowest objective so far. `dual`: the best lower bound so far. */
   start: number;
   best: number;
   dual: number;
   diverged: boolean;
-  /** Number of nonzero coefficients at the point with the least objective. */
+  /** Number of nonzero coefficients at the best point. */
   nonzeros: number;
   /** Objective at the last certificate. */
   last: number;
@@ -65,7 +65,7 @@ export function openSolve(problem: Problem): Solve {
     problem,
     schedule: openSchedule(problem, correlations),
     correlations,
-    // The draws do not depend on the number of the clock, since an audit or another host adds clocks.
+    // The generator must not depend on the clock, because an audit or an extra host changes the number of clocks.
     prng: createPrng(ctx.seed, 1),
     flights: [],
     counts: { updates: 0, phases: 0, turnedDown: 0, certificates: 0 },
@@ -78,7 +78,7 @@ export function openSolve(problem: Problem): Solve {
   };
 }
 
-/** Computes moments of the variables in `list`, and notes them for the filter. Centred: for Pearson's correlation. */
+/** Computes the Gram entries of the variables in `list` for the filter. With an intercept they are centred. */
 function* noteMoments(
   { problem }: Solve,
   correlations: Correlations,
@@ -148,7 +148,7 @@ function slopesOf({ ctx, shape }: Problem, flight: Flight): number {
   return sum;
 }
 
-/** Moves each variable of the phase to the minimum of its quadratic bound, at the point where the phase was computed. */
+/** Moves each variable of the phase to the minimum of its quadratic bound, using the phase's own gradient. */
 function update(problem: Problem, flight: Flight): Float64Array {
   const { ctx, means, inverses, curvatures, weights } = problem;
   const { options, partitions, arena } = ctx;
@@ -193,9 +193,9 @@ function* endOldest(solve: Solve): Flow<PhaseWork> {
 }
 
 /**
- * Sets each variable's priority by how far it would move at the gradient of the last certificate. If |Δ| of past
- * updates were the only measure, a variable that the filter rejects in favour of one with a larger priority would be
- * rejected again and again. On clusters of near duplicates such a run stalls above the optimum.
+ * Sets each variable's priority to how far it would move, given the gradient of the last certificate. With only the
+ * |Δ| of past updates, a variable that the filter rejects for one of higher priority would starve. On clusters of
+ * near-duplicate columns the run would then stall above the optimum.
  */
 function refresh({ problem, schedule }: Solve): void {
   const { ctx, weights, curvatures, shape } = problem;
@@ -212,8 +212,8 @@ function refresh({ problem, schedule }: Solve): void {
 }
 
 /**
- * Makes steps shorter, by the factor `times`, and returns false if they cannot become shorter. If h is multiplied by
- * the number of variables in flight, no sum of their steps is too long.
+ * Shortens the steps by the factor `times`. Returns false if the damping was already at its maximum, the number of
+ * variables in flight. At that maximum their combined steps cannot overshoot.
  */
 function takeCare(problem: Problem, times: number): boolean {
   const most = problem.shape.size * (problem.ctx.options.pipeline + 1);

@@ -22,13 +22,13 @@ import { call } from '../../call.ts';
 /** One partition: its columns, and vectors over its rows. */
 type Part = {
   readonly columns: Columns;
-  /** Sparse rows by their directory, and an i32 for each variable, which is 0 except while `products` runs. */
+  /** `at`: the directory of the sparse rows. `slots`: one i32 per variable, 0 except while `products` runs. */
   readonly rows: { readonly at: number; readonly slots: number };
   /** Targets: numbers, or ±1 for classes. */
   readonly y: number;
-  /** Scores without their offset; for the squared loss less the targets. */
+  /** Scores without their offset. For the squared loss, the targets are subtracted. */
   readonly z: number;
-  /** Place of the row weights; 0: all weigh 1. */
+  /** Address of the row weights, or 0 if all are 1. */
   readonly weights: number;
   /** Slopes of the loss. For the squared loss they are the vector z itself. */
   readonly g: number;
@@ -41,7 +41,7 @@ type PhasesContext = PushContext<PhasesOptions, PhasesState>;
 
 /** The phases whose changes are to be applied: from `from` to `to` − 1. */
 type Taken = { readonly from: number; readonly to: number };
-/** Of `count` candidates the first `fresh` are new: their products with all candidates are computed. */
+/** The first `fresh` of the `count` candidates are new: their products with all candidates are computed. */
 type Moments = { readonly count: number; readonly fresh: number };
 /** A point to measure: `t` is the offset of the scores; slopes are multiplied by s0 or s1, by the row's class. */
 type At = { readonly t: number; readonly s0: number; readonly s1: number };
@@ -103,7 +103,7 @@ function start(ctx: PhasesContext, p: number): void {
   moments(ctx, columns, { sums: gradientOf(ctx, p), squares: 0 });
 }
 
-/** Sets the scores of w = 0; for the squared loss less the centred targets. */
+/** Resets the scores to w = 0. For the squared loss, the centred targets are subtracted. */
 function reset(ctx: PhasesContext, p: number, { mean = 0 }: { readonly mean?: number }): void {
   const { columns, y, z } = partOf(ctx, p);
   if (ctx.options.loss === 'square') ctx.kernels.phase_residuals(columns.rows, mean, y, z);

@@ -15,7 +15,7 @@ export type Ask = {
 };
 
 export type Chooser = {
-  /** Returns at most `want` of the survivors that have no slot. */
+  /** Returns at most `want` survivors that are not yet in the working set. */
   violators(ask: Ask, want: number): Int32Array;
   /** Returns at most `most` nonzero variables. Successive calls go through all of them in turn. */
   support(lane: Lane, most: number): Int32Array;

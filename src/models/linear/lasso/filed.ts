@@ -1,5 +1,5 @@
-// Columns of rows that lie in a file. Some workers write the columns after the rows, and all workers read the columns
-// that they need. For Gram matrices, some partitions at a time come into memory.
+// Column access for data that is spilled to a file. Some workers append a column-major copy to the file, and all
+// workers read the columns that they need. For Gram matrices, a few whole partitions are loaded at a time.
 import { rangeOf } from '../../../base/ranges.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import { openRowReader, type RowReader } from '../../../data/rows/blocks.ts';
@@ -22,9 +22,9 @@ import { byRowBytes } from '../shared/gram.ts';
 export type Filed = {
   readonly reader: RowReader;
   readonly room: Room;
-  /** Place of a partition's entries by row. */
+  /** Address of a row-major copy of a partition's entries. */
   readonly byRow: number;
-  /** Where in the file each partition of this host begins, in units. */
+  /** File offset of each of this host's partitions, in units of `unitBytes`. */
   readonly units: ReadonlyMap<number, number>;
 };
 
@@ -34,7 +34,7 @@ type Sizes = Pick<Samples, 'rows' | 'columns' | 'nonzeros' | 'storage'>;
 const openBytes = 2 ** 30;
 /** Largest number of columns in one read; a working set never has more. */
 const readMost = 1 << 16;
-/** The number of rows in a leased block is a multiple of this, as dense columns need it. */
+/** The number of rows in a leased block is a multiple of this, which dense columns require. */
 const grain = 16;
 
 /** Number of workers of a host that have memory for a whole partition. */
@@ -57,7 +57,7 @@ function pieceRoom({ rows, storage }: Sizes, partitions: number): number {
 
 export const writtenBytes = (data: Sizes): number => partitionBytes(data, 1);
 
-/** Bytes of all workers' memory for columns in a file, with the facts that are kept of each column. */
+/** Total bytes that all workers need for spilled columns, including the per-column metadata. */
 export function filedBytes(
   data: Sizes,
   setup: Pick<Setup<unknown>, 'partitions' | 'hosts' | 'workers'>,
@@ -92,7 +92,7 @@ export function openFiled(ctx: Context<unknown>, data: Samples, worker: number):
   };
 }
 
-/** Goes through the rows of a range while they are read from the file. */
+/** Yields the rows of a range in chunks, as they are read from the file. */
 export function* leasedChunks(
   ctx: Pick<Context<unknown>, 'poll'>,
   { blocks }: RowReader,

@@ -18,15 +18,15 @@ import { perform, wholeOwn } from './work.ts';
 export type FoldPlaces = {
   /** For each fold and λ, `foldLine` bytes: Σ squared errors, number of rows, gap as a share of the wanted gap; f64. */
   readonly errors: number;
-  /** Place of the λ values, and their number. */
+  /** Address of the `results` buffer, which holds the λ values and their count. */
   readonly results: number;
 };
 
-/** Place of a fold's errors at a λ, as an index of f64. */
+/** Index into `arena.f64` of a fold's errors at one λ. */
 const errorsAt = (lane: Lane, { errors }: FoldPlaces, fold: number, index: number) =>
   (errors + (fold * lambdasMax(lane.options) + index) * foldLine) / 8;
 
-/** Solves a fold's path from λ number `from` on, on a lane with masks, and writes the errors. */
+/** Solves a fold's path from λ index `from` on, and writes the errors. The lane must be masked. */
 export function* foldPath(
   lane: Lane,
   fold: number,
@@ -45,7 +45,7 @@ export function* foldPath(
   }
 }
 
-/** Places of a worker's own vectors, by name. */
+/** Addresses of a worker's own vectors, by name. */
 export type OwnVectors = Map<LaneName, number>;
 
 /** A lane whose vectors are private to this worker. It shares the labels and the columns. */

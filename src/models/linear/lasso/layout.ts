@@ -76,22 +76,22 @@ export type Shape = {
   readonly slots: number;
   /** For columns in a file: number of partitions that a host has in memory at once. 0: all columns are in memory. */
   readonly openers: number;
-  /** Most bytes that a lane's packed columns may take (sweeps.ts). */
+  /** Maximum bytes of a lane's packed columns (sweeps.ts). */
   readonly packed: number;
 };
 
-/** Most slots, as a multiple of the rows: without an L2 penalty, no more variables are nonzero than there are rows. */
+/** Maximum slots per row of data. Without an L2 penalty, the solution has at most as many nonzeros as rows. */
 const slotsARow = 4;
 const slotsLeast = 512;
 
-/** Most bytes of packed columns that come from a file. */
+/** Maximum bytes of packed columns for spilled data. */
 const packedFromFile = 2 ** 28;
-/** Most bytes that a host's rows, their columns and the packed columns of all lanes take together. */
+/** Memory budget of a host for its rows, their column-major copy, and the packed columns of all lanes. */
 const columnsMost = 3 * 2 ** 30;
 
 /**
- * Most bytes of a lane's packed columns. The limit follows from sizes alone, so that the result does not depend on
- * the number of workers: with folds, each may have a lane of its own.
+ * Maximum bytes of a lane's packed columns. It assumes one lane per fold and depends on sizes alone, so that the result
+ * does not depend on the number of workers.
  */
 function packedMost(
   { rows, columns, nonzeros, storage, spill }: Samples,
@@ -118,7 +118,7 @@ export function shapeOf(setup: Setup<LassoOptions>): Shape {
   return { rows, columns, partitions, hosts: hosts.length, slots, openers, packed };
 }
 
-/** Sweeps whose changes an extrapolation combines (assembly/linear/sweep.ts), for at most `pointsMost` variables. */
+/** Extrapolation (assembly/linear/sweep.ts) combines `pointPairs` sweeps, for at most `pointsMost` variables. */
 export const pointPairs = 5;
 export const pointsMost = 1 << 18;
 
@@ -174,13 +174,13 @@ export function gramPartBytes({ slots }: Shape): number {
   return slots * Math.min(slots, gramNewMax) * 4;
 }
 
-/** Tools and memory of a solve: the arena, the kernels, and the places of its vectors. */
+/** Tools and memory of a solve: the arena, the kernels, and the addresses of its vectors. */
 export type Lane = Pick<Context<LassoOptions>, 'arena' | 'kernels' | 'scratch' | 'options'> & {
   readonly shape: Shape;
   readonly data: Samples;
   /** This worker's memory for columns in a file. */
   readonly filed: Filed | undefined;
-  /** True if rows have weights: their own, and in cross-validation 0 for held-out rows. */
+  /** True if rows are weighted: by the user's weights, or by 0 for held-out rows in cross-validation. */
   readonly masked: boolean;
   readonly seed: number;
   at(name: LaneName | 'y'): number;
@@ -190,13 +190,13 @@ export type Lane = Pick<Context<LassoOptions>, 'arena' | 'kernels' | 'scratch' |
   share(name: LaneName, from: number, bytes: number): void;
 };
 
-/** The facts of a λ, by the cells of `fact`. `results`: place of the buffer. */
+/** A view of one λ's results, indexed by `fact`. `results`: address of the buffer. */
 export function factsOf({ arena }: Pick<Lane, 'arena'>, results: number, index: number) {
   const first = results / 8 + resultCells + index * factCells;
   return arena.f64.subarray(first, first + factCells);
 }
 
-/** Vectors over the columns, by the names that kernels have for them. */
+/** The per-column vectors, under their argument names in the kernels. */
 export const columnVectors = ({ at }: Lane) => ({
   c: at('c'),
   u: at('u'),
@@ -235,7 +235,7 @@ export function lassoBuffers(setup: Setup<LassoOptions>): readonly BufferSpec[] 
   ];
 }
 
-/** The columns of a partition, read from its line in the table of places. */
+/** The columns of a partition, read from its line in the `places` table. */
 export function columnsAt(lane: Lane, partition: number): Columns {
   const { arena } = lane;
   const line = lane.at('places') + partition * placesBytes;

@@ -3,8 +3,8 @@
 //   objective   `formula` below
 //   gap         objective − dual: the objective exceeds the optimum by at most the gap; converged when it
 //               is at most tolerance · ‖y − ȳ‖²/2n
-//   α           when λ is chosen here, --l1-ratio holds for labels of standard deviation 1; α is the ratio
-//               that does the same for the labels as they are
+//   α           without --lambda, --l1-ratio refers to labels of standard deviation 1; α is the equivalent
+//               ratio for the unscaled labels
 //   solver      program.ts; lasso is α = 1. Other losses of elastic-net: ../general/train.ts
 //   warm start  the coefficients, for one λ; a path begins at its first λ, where all are 0
 import { refuse, SystemError } from '../../../base/errors.ts';
@@ -121,7 +121,7 @@ function tellOfEnd(
   );
 }
 
-/** If the largest standard deviation of a column is more than this multiple of the smallest, the units seem to differ. */
+/** Columns probably have different units if their standard deviations differ by more than this factor. */
 const unitsApart = 100;
 
 /** Warns that columns may have been left out only because of their units. */
@@ -179,8 +179,8 @@ async function solveJointly(
 }
 
 /**
- * Returns α for labels in their own unit. λ ‖β‖₁ grows with the unit of the labels, as the slope of the loss does.
- * But λ ‖β‖² grows with the unit's square, and would shrink a model of prices to almost nothing.
+ * Adjusts α to the scale of the labels. λ and β both grow with that scale. The gradients of the loss and of the L1
+ * penalty then grow linearly, but the L2 gradient λβ grows quadratically and would shrink a model of prices to near 0.
  */
 async function balanced(session: Session, data: Samples, { alpha, lambda }: LassoOptions) {
   if (alpha === 1 || lambda !== undefined) return alpha;
@@ -190,7 +190,7 @@ async function balanced(session: Session, data: Samples, { alpha, lambda }: Lass
   return alpha / (alpha + (1 - alpha) / spread);
 }
 
-/** The usual λ suits errors of about the labels' standard deviation. Below this share of it, λ is reduced. */
+/** The default λ suits an RMSE near the labels' standard deviation. λ is reduced if their ratio is at most this. */
 const smallError = 0.5;
 /** Another training is worthwhile if the error has fallen to this share of the previous one, or lower. */
 const worthwhile = 0.8;
@@ -261,7 +261,7 @@ async function train(kind: Kind, session: Session, request: Request): Promise<Le
     tensors: { weights: at },
     metrics: { lambda, nonzeros, trainRmse: rmse, ...solved.metrics },
     ...(stalled !== undefined && { stalled }),
-    // The model's facts have the path only if the user asked for one.
+    // The outcome reports the path only if the user asked for one.
     ...(values.length > 1 &&
       given === request.options && { path: { values, chosen: values.indexOf(chosen) } }),
   };
@@ -269,7 +269,7 @@ async function train(kind: Kind, session: Session, request: Request): Promise<Le
 
 const oneHost = (threads: number) => [{ first: 0, last: threads }];
 
-/** Bytes needed besides the rows; undefined for other losses and schedules. */
+/** Bytes needed besides the rows. Returns 0 (no estimate) for other losses and for --updates independent. */
 function needs(sketched: Sketched, given: LassoValues & { loss?: string }): number {
   const { data, threads, hosts = 1 } = sketched;
   const { loss = 'squared', updates } = given;

@@ -13,7 +13,7 @@ import type { Samples } from '../../../data/dataset.ts';
 /** λ as a share of λmax, if no option sets λ. */
 export const usualRatio = 0.01;
 
-/** With fewer rows than this for each column, errors on the training rows are too small to choose λ by. */
+/** With fewer rows per column than this, the training error is too optimistic for choosing λ. */
 const fewRows = 10;
 const usualFolds = 5;
 /** Largest number of cells in a table that is cross-validated by default, which takes some seconds. */
@@ -73,8 +73,8 @@ type ElasticNetValues = ValuesOf<typeof elasticNetOptions>;
 export type LassoValues = ValuesOf<typeof lassoOptions> & { readonly l1Ratio?: number };
 
 /**
- * Returns how λ is chosen. With many rows for each column training errors decide, else cross-validation. If that
- * would take long, λ is the usual share of λmax.
+ * Returns how λ is chosen. With many rows per column, the training error decides. Otherwise cross-validation
+ * decides, unless it would take too long: then λ is the default share of λmax.
  */
 export function lambdaBy(
   { lambda, lambdaRatio, path, folds, l1Ratio, updates }: LassoValues,

@@ -35,9 +35,9 @@ type Works<T> = Stepping<LassoWork, void, T>;
 
 /** State between two passes. */
 type State = {
-  /** Number of the next λ; −1 before the cross-validation. */
+  /** Index of the next λ; −1 before the cross-validation. */
   next: number;
-  /** Number of the λ whose coefficients become the model. */
+  /** Index of the λ whose coefficients become the model. */
   chosen: number;
   /** Number of blocks solved so far, for all λ. */
   blocks: number;
@@ -56,7 +56,7 @@ export type Job = {
   walk(passes: Passes<LassoWork, void, State>): Works<State>;
   share(name: 'results' | 'out', from: number, bytes: number): void;
   report(values: Progress): void;
-  /** Works that solve folds, each on a worker alone; undefined if no worker has all rows. */
+  /** Builds work items in which each fold is solved by a single worker. Undefined if no worker has all rows. */
   readonly spreadFolds: ((folds: number, from: number) => readonly LassoWork[]) | undefined;
 };
 
@@ -153,7 +153,7 @@ function* chooseLambda(
 }
 
 /**
- * Solves every fold's path from λ number `from` on: each path on its own worker, or one path after the other on all
+ * Solves every fold's path from λ index `from` on: each path on its own worker, or one path after the other on all
  * workers.
  */
 function* crossValidate(job: Job, from: number): Works<void> {

@@ -59,7 +59,7 @@ function* onWorkers<T>(ctx: Schedule, masked: boolean, phases: Phases<T>): Works
   }
 }
 
-/** Runs phases on this thread, for data with a single partition: waiting for a worker would take longer than the work. */
+/** Runs phases on this thread. With a single partition, waiting for a worker would take longer than the work. */
 function* here<T>(lane: Lane, phases: Phases<T>): Works<T> {
   const whole = wholeOwn(1);
   for (;;) {

@@ -1,5 +1,5 @@
-// lasso and elastic-net on several hosts that share the vectors over the columns, for wide sparse rows. The solver of
-// smooth losses (../logistic/solver/program.ts) minimizes the squared loss. On one host, program.ts is faster.
+// lasso and elastic-net for wide sparse data, with the per-column vectors split across several hosts. It uses the
+// solver for smooth losses (../logistic/solver/program.ts) with the squared loss. On one host, program.ts is faster.
 import type { Samples } from '../../../data/dataset.ts';
 import type { Session, TrainRequest } from '../../contract/model.ts';
 import { canSpread } from '../logistic/solver/layout.ts';
@@ -10,12 +10,12 @@ import { areShared, hostsOf, wasSpread } from '../shared/several-hosts.ts';
 import type { Solved } from './independent.ts';
 import type { LassoOptions } from './layout.ts';
 
-/** Huber's loss without a limit, in assembly/logistic/losses.ts. */
+/** The squared loss, expressed as Huber's loss with δ = ∞ (assembly/logistic/losses.ts). */
 const squares = { code: losses.huber, shape: Infinity };
 
 /**
- * True if the hosts can share the vectors. Folds, scaled columns and other schedules need the whole vectors on every
- * host.
+ * True if the vectors can be split across the hosts. Folds, scaled columns and other schedules need the whole vectors
+ * on every host.
  */
 export function canShareColumns(
   hosts: number,
@@ -26,7 +26,7 @@ export function canShareColumns(
   return isPlain && areShared(hosts, data) && canSpread(data);
 }
 
-/** True if the hosts share the vectors. A job that goes on from a state keeps the solver that wrote the state. */
+/** True if the vectors are split across the hosts. A resumed job keeps the solver that wrote its checkpoint. */
 export function haveSharedColumns(session: Session, data: Samples, options: LassoOptions): boolean {
   return wasSpread(session) ?? canShareColumns(hostsOf(session), data, options);
 }

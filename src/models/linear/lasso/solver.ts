@@ -47,7 +47,7 @@ export type Solver = Standing & {
   readonly lane: Lane;
   /** Chooses the variables that join the working set for the current λ. */
   chooser: Chooser;
-  /** Number of rows that are not held out. `scale`: ‖y‖²/2n, with an intercept of the centred labels. */
+  /** Number of rows that are not held out. `scale`: ‖y‖²/2n, where y is centred if there is an intercept. */
   readonly n: number;
   readonly scale: number;
   readonly labelMean: number;
@@ -193,9 +193,9 @@ function screen(
 type Aim = { readonly gap: number; readonly ones: number; readonly most: number };
 
 /**
- * Returns the largest violation of optimality, in units of ω, that leaves a gap of at most `gap`. A violation v costs
- * about v Σ ω|u| of the dual; or, by the conjugate of the L2 penalty, v²/2λ₂ for each variable. While nearly all
- * variables are 0, the first formula gives no bound: then the violation must only fall below its previous value.
+ * Returns the largest violation of optimality, in units of ω, that leaves a gap of at most `gap`. A violation v lowers
+ * the dual by about v Σ ω|u|. With an L2 penalty, its conjugate gives a second estimate: v²/2λ₂ per variable. While
+ * nearly all variables are 0, the first gives no bound, so the violation need only fall well below its previous value.
  */
 function blockTolerance({ used }: Solver, { l1, l2 }: Penalty, { gap, ones, most }: Aim): number {
   const byRidge = Math.sqrt((2 * l2 * gap) / Math.max(1, used));
@@ -227,7 +227,7 @@ function sweep(
   return { changes, shift: swept.shift + shift, most };
 }
 
-/** Solves for all variables with slots, and writes the changes of β for the workers. */
+/** Solves for all variables in the working set, and writes the changes of β for the workers. */
 function block(
   solver: Solver,
   { l1, l2 }: Penalty,
@@ -328,7 +328,7 @@ export function* solveAt(
     const kept: number = screen(solver, penalty, { ...found, from: survivors });
     survivors = kept > listedMost * lane.shape.columns ? 'all' : kept;
     if (survivors !== 'all') lane.share('survivors', 0, kept * 4);
-    // The columns may have become too many for the memory of sweeps.
+    // The active columns may have outgrown the memory for sweeps.
     solver.sweeping &&= canSweep(lane, { ...penalty, survivors });
     if (!solver.sweeping) {
       yield* grow(solver, penalty, { survivors: kept, nonzeros: found.nonzeros });

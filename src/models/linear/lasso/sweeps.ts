@@ -1,5 +1,5 @@
 // For supports that are too large for second moments: coordinate descent on the columns themselves
-// (assembly/linear/sweep.ts), in place of a block. The scheduler runs the sweeps, which needs all rows on one host.
+// (assembly/linear/sweep.ts), in place of a block. The scheduler runs the sweeps, so all rows must be on its host.
 // Then all workers compute the gradient that measures the result.
 //
 //   variables that are nonzero or violate ─▶ their columns, packed ─▶ sweeps

@@ -30,7 +30,7 @@ import {
 
 /** Steps that all workers carry out together. */
 export type LassoPhase =
-  /** Sets v to y without the held-out rows (fold −1: none); adds up labels and columns. `open`: builds columns first. */
+  /** Sets v to y, masks the rows of `fold` (−1: none), and sums labels and columns. `open`: builds columns first. */
   | { readonly kind: 'start'; readonly fold: number; readonly open: boolean }
   /** Writes the columns into a file. */
   | { readonly kind: 'write' }
@@ -44,7 +44,7 @@ export type LassoPhase =
       readonly survivors: Survivors;
     }
   | { readonly kind: 'compact'; readonly base: number; readonly count: number }
-  /** The new slots' columns of G. Of columns in a file, some partitions are read and added in each turn. */
+  /** `gram` computes the new slots' columns of G. For spilled data, `read` first loads a few partitions per turn. */
   | { readonly kind: 'read'; readonly base: number; readonly count: number; readonly turn: number }
   | { readonly kind: 'gram'; readonly base: number; readonly count: number; readonly turn?: number }
   /** Brings the residuals to the scheduler. */
@@ -169,7 +169,7 @@ function maskAt(lane: Lane, p: number): number {
   return lane.masked ? lane.at('mask') + rowOffset(lane, p) : 0;
 }
 
-/** Place of the vector that columns are multiplied with: v itself if no row is masked. */
+/** Address of the vector that columns are multiplied with: v itself if no row is masked. */
 function usedAt(lane: Lane, p: number): number {
   return lane.at(lane.masked ? 'z' : 'v') + rowOffset(lane, p);
 }
@@ -250,7 +250,7 @@ function compactPlace(lane: Lane, p: number) {
   return { places, columns: columnsAt(lane, p) };
 }
 
-/** The partitions of a host that are in memory in a turn, with the places of their columns and of their sums. */
+/** The partitions of a host that are in memory in a turn, with the addresses of their columns and of their sums. */
 function openedIn(lane: Lane, turn: number, host: Range) {
   const { shape, filed } = lane;
   assert(filed !== undefined, 'the columns lie in a file');

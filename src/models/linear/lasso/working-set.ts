@@ -1,7 +1,7 @@
-// The working set of the lasso's solver: variables with slots, and the second moments of all their pairs. The worst
+// The working set of the lasso's solver: the variables that have a slot, and their Gram matrix G. The worst
 // violators join it. When it is full, only nonzero variables stay:
 //
-//   they take half of the slots at most     ─▶ all other slots become free, and G moves together
+//   they take half of the slots at most     ─▶ all other slots are freed, and G is compacted
 //   they take more, on one host              ─▶ sweeps over the columns take over (sweeps.ts)
 //   several hosts, or too many columns in a file ─▶ each block solves another part of them, in turn
 import { assert } from '../../../base/assert.ts';
@@ -73,7 +73,7 @@ function* append(solver: Solver, picked: Int32Array): Phases<void> {
   }
 }
 
-/** Frees all slots. When they are full, the next block begins with the most urgent variables. */
+/** Frees all slots, so that a full working set can be refilled with the most urgent variables. */
 function clearSlots(solver: Solver): void {
   const { lane } = solver;
   const { i32 } = lane.arena;
@@ -93,7 +93,7 @@ function keepSupport({ lane, ...solver }: Solver): number {
     const zero = f64[lane.at('u') / 8 + variable] === 0;
     i32[lane.at('slotOf') / 4 + variable] = zero ? -1 : count;
     if (zero) continue;
-    // Slots only move to the front, so each place is read before it is written.
+    // Slots only move to the front, so each entry is read before it is overwritten.
     i32[list + count] = variable;
     i32[kept / 4 + count] = slot;
     count += 1;
@@ -108,7 +108,7 @@ function keepSupport({ lane, ...solver }: Solver): number {
   return count;
 }
 
-/** Gives half of the slots at most to nonzero variables, so that other variables have room. */
+/** Adds nonzero variables to the working set. They get at most half of the slots, which leaves room for violators. */
 function* appendSupport(solver: Solver, nonzeros: number): Phases<void> {
   const { lane, chooser } = solver;
   const kept = chooser.support(lane, Math.ceil(lane.shape.slots / 2));
@@ -116,7 +116,7 @@ function* appendSupport(solver: Solver, nonzeros: number): Phases<void> {
   yield* append(solver, kept);
 }
 
-/** Violators join the working set. If there is no room for them, sweeps take over where they can. */
+/** Adds violators to the working set. If they do not fit, it switches to sweeps where possible. */
 export function* grow(
   solver: Solver,
   { l1 }: Penalty,
@@ -127,7 +127,7 @@ export function* grow(
   const want = Math.max(growth.least, Math.ceil(growth.share * nonzeros));
   const ask = { lane, l1, survivors };
   const { slots } = lane.shape;
-  // Nonzero coefficients without slots come from a trained model.
+  // Nonzero coefficients with an empty working set come from a warm start.
   if (solver.used === 0 && nonzeros > 0) {
     solver.sweeping = nonzeros > keptMost * slots && canSweep(lane, { l1, survivors });
     if (solver.sweeping) return;

@@ -30,9 +30,9 @@ type Values = ValuesOf<typeof logisticOptions>;
 type Request = TrainRequest<Samples, Values>;
 
 const defaultTolerance = 1e-5;
-/** Limit for one λ; turns over columns count as passes too. */
+/** Maximum passes for one λ. Coordinate descent over the columns counts as passes too. */
 const defaultPasses = 10_000;
-/** λ as asked for: a path, a share of λmax, or one value; 1/n is scikit-learn's and liblinear's C = 1. */
+/** The requested λ: a path, a share of λmax, or one value. The default 1/n is C = 1 in scikit-learn and liblinear. */
 function lambdasFrom(options: Values, data: Samples): Lambdas {
   const { lambda = 1 / weightOf(data), lambdaRatio, path, pathRatio } = options;
   const one = path === 0 && lambdaRatio === undefined;
@@ -77,12 +77,12 @@ function firstWeights({ from }: Request) {
   return { from: { weights: tensorAt(from, 'weights'), intercept: tensorAt(from, 'intercept') } };
 }
 
-/** Weights lie at `at`, an intercept behind them. */
+/** The weights start at `at`, and the intercept follows them. */
 function tensorsAt(at: number, { columns }: Samples) {
   return { weights: at, intercept: at + columns * 4 };
 }
 
-/** --updates independent: by phases of linear-phases. */
+/** Trains with --updates independent, which runs the program linear-phases. */
 async function trainByPhases(session: Session, request: Request): Promise<Learnt> {
   const { data, options, tolerance = defaultTolerance } = request;
   const penalty = { alpha: options.l1Ratio, ...lambdasFrom(options, data) };

@@ -1,4 +1,4 @@
-// Evaluates samples with a model of two classes: as mlr does, and the area under the ROC curve.
+// Evaluates a two-class model: the metrics of mlr, plus the area under the ROC curve.
 import { together } from '../../../base/together.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import type { Metrics } from '../../contract/options.ts';
@@ -7,7 +7,7 @@ import { metricsOf, evaluateHere, totalOf, type Softmax } from '../mlr/predict.t
 import type { Session } from '../../contract/model.ts';
 import { judgeRanking } from '../../../judging/ranking.ts';
 
-/** ln(p / (1 − p)) of the rows here of one class. */
+/** The log odds ln(p / (1 − p)) of this host's rows whose true class is `wanted`. */
 function oddsOf(session: Session, data: Samples, run: RunResult, wanted: number): Float64Array {
   const { f32, i32 } = session.host.arena;
   const table = (run.plan.buffers['probabilities'] ?? 0) / 4;

@@ -29,8 +29,9 @@ type Request = Pick<TrainRequest<Samples>, 'data' | 'seed' | 'audit' | 'partitio
 type Kind = Pick<LogisticOptions, 'alpha'> & Partial<LogisticOptions>;
 
 /**
- * On several hosts partitions are those by which rows were shared out, and one host takes as many, for the same bits.
- * It takes few where each partition needs much memory: for the second moments of L1, or whole vectors of many columns.
+ * Number of partitions. Several hosts must use the partitions that their rows were split by. A single host uses the
+ * same number, to get the same bits. It uses fewer if each partition needs much memory: for the Gram matrix with L1, or
+ * for whole vectors over many columns.
  */
 function cutOf(world: World, data: Samples, { alpha, isSpread = false }: Kind): number {
   const isLight =
@@ -38,7 +39,7 @@ function cutOf(world: World, data: Samples, { alpha, isSpread = false }: Kind): 
   return world.size > 1 || isSpread || isLight ? partitionsFor(world) : lanesOf(data);
 }
 
-/** True if a new run spreads its vectors. With L1 one host has faster ways (solver/block.ts, solver/cycles.ts). */
+/** True if a new run splits its vectors by partition. With L1, one host is faster without (block.ts, cycles.ts). */
 function spreads(
   { hosts, partitions }: Readonly<Record<'hosts' | 'partitions', number>>,
   data: Samples,
@@ -70,23 +71,23 @@ export function lossesNeed(
   return scales + spread + bufferBytes(logisticSolve, sketched, { options, partitions });
 }
 
-/** Results of the last λ, or of all machines. */
+/** Results of the last λ. With `machines` (one binary classifier per class) they cover all of them. */
 export type Solved = Pick<Learnt, 'run' | 'passes' | 'stalled'> & {
   readonly objective: number;
-  /** Share of the objective that it is above the optimum, at most. */
+  /** Relative duality gap: an upper bound on (objective − optimum) / objective. */
   readonly gap: number;
   readonly tolerance: number;
   /** True if every λ, or machine, converged. */
   readonly converged: boolean;
-  /** Place of the weights, f32, with the intercept behind them. */
+  /** Address of the f32 weights, which are followed by the intercept. */
   readonly at: number;
   readonly nonzeros: number;
-  /** Weight of the rows of the wrong class. */
+  /** Total weight of the misclassified rows. */
   readonly wrong: number;
   readonly values: readonly PathPoint[];
 };
 
-/** Options for the L2 penalty with one λ, and rows that count alike. */
+/** Default options: the L2 penalty, a single λ, and equal class weights. */
 const usual = {
   alpha: 0,
   lambdaRatio: 0,

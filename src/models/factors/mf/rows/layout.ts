@@ -4,8 +4,8 @@
 //   numbers of a row        [b_u, 1, f_1 … 0…]      of items [1, b_i, f_1 … 0…]      without biases [f_1 … f_rank, 0…]
 //   userDeltas, itemDeltas  for ccd: changes of a block in the last phase, b numbers for each row
 //
-// Users and items are cut into G parts each, in the order of their ids. Each part has a line with the places of its
-// ratings, which assembly/models/mf-rows.ts calls a part.
+// Users and items are cut into G parts each, in the order of their ids. Each part has a descriptor, called its
+// line, with the addresses of its ratings. assembly/models/mf-rows.ts calls this descriptor a part.
 import { align, readAddress } from '../../../../memory/address.ts';
 import type { BufferSpec, Context, Setup } from '../../../../program/program.ts';
 import type { ScheduleKind } from '../../../../schedule/schedule.ts';
@@ -33,17 +33,17 @@ export type RowsOptions = MfOptions & {
   /** Training ends when a pass lowers the objective by less than this share. */
   readonly tolerance: number;
   readonly schedule: ScheduleKind;
-  /** True if the first passes use the λ of noise: penalty.ts. */
+  /** True if the first passes use a larger λ, derived from the noise level: see penalty.ts. */
   readonly continuation: boolean;
-  /** Approximate limit of the bytes of other hosts' rows that a host has at a time. */
+  /** Approximate memory limit, in bytes, for a host's copies of other hosts' rows. */
   readonly nearBytes: number;
 };
 
-/** Number of parts of a side, and so the most threads that can work. */
+/** Number of parts of a side, which is also the maximum number of busy threads. */
 const partsOfSide = 64;
-/** The pilot, which finds first values on a sample, uses every eighth user part. */
+/** The pilot finds initial values on a sample of the users: every eighth user part. */
 export const pilotEvery = 8;
-/** Least number of ratings for which a pilot saves time. */
+/** Minimum number of ratings for which a pilot saves time. */
 const pilotRatingsMin = 200_000;
 /** Number of groups of parts whose moments are summed separately, in this order. */
 export const momentGroups = 8;
@@ -59,7 +59,7 @@ export type RowsShape = MfShape & {
   readonly pilot: boolean;
 };
 
-/** The shape depends only on data and options, not on workers or hosts, so the result does not depend on these either. */
+/** The shape depends only on data and options, so the result is the same on any number of workers and hosts. */
 export function rowsShape(setup: Sized<RowsOptions>): RowsShape {
   const { options } = setup;
   const skip = options.bias ? 2 : 0;
@@ -87,12 +87,12 @@ export function rowsPieces(setup: Setup<RowsOptions>) {
   return { ...sidePieces(rowsShape(setup).grid, kinds), counts: 1, near: hosts.length };
 }
 
-/** The line of a part: the 4-byte words that the kernels read, and the place of its arrays. */
+/** Size of a part's line: the 4-byte words that the kernels read, then the file position of its arrays. */
 export const lineBytes = 48;
-/** Arrays of a part, as words 1 to 6 of its line have them. Residuals come last: only they are written back to the file. */
+/** A part's arrays, as in words 1 to 6 of its line. Residuals come last: only they are written back to the file. */
 export const lineNames = ['starts', 'ends', 'ids', 'values', 'weights', 'residuals'] as const;
 type LineName = (typeof lineNames)[number];
-/** Places of the arrays; 0 for weights and residuals that there are not. */
+/** Addresses of the arrays. `weights` and `residuals` are 0 if absent. */
 export type Line = Readonly<Record<LineName, number>>;
 
 export const lineOf = (placeOf: (name: LineName) => number): Line =>
@@ -100,7 +100,7 @@ export const lineOf = (placeOf: (name: LineName) => number): Line =>
 
 type Buffers = Pick<Context<RowsOptions>, 'arena' | 'buffer'>;
 
-/** Place of a part's line. The pilot has lines of its own, in which rows end earlier. */
+/** Address of a part's line. The pilot has lines of its own, in which rows end earlier. */
 export function lineAt(ctx: Buffers, side: Side, part: number, pilot = false): number {
   return ctx.buffer(`${side}${pilot ? 'Pilot' : ''}Lines`) + part * lineBytes;
 }
@@ -110,7 +110,7 @@ export function setLine(ctx: Pick<Buffers, 'arena'>, at: number, line: Line, pla
   ctx.arena.i32.set([0, ...places, 0, place.unit, place.bytes], at / 4);
 }
 
-/** Reads the places of a part's rows and ids from its line. */
+/** Reads the addresses of a part's arrays, and their file position, from its line. */
 export function readLine({ arena }: Pick<Buffers, 'arena'>, at: number): Line & Place {
   const word = (index: number) => readAddress(arena, at + 4 * index);
   const line = lineOf((name) => word(1 + lineNames.indexOf(name)));

@@ -1,12 +1,13 @@
-// Rows of the other side that solving the rows of a side needs. A single host has all rows in one place. With several
-// hosts, each goes through its parts in rounds: it gets copies of the rows that the ratings of the round name, and
-// drops them after the round.
+// Solving user rows needs item rows, and vice versa. This file fetches those rows of the other side. A single host has
+// all rows in one array. With several hosts, each processes its parts in rounds. For each round it gets copies of the
+// rows that the round's ratings refer to, and drops them afterwards.
 //
-//   hosts of the other side's parts ── rows that the round needs ──▶ near: copies in their order, by which the round's ratings are numbered
+//   hosts of the other side's parts ── rows that the round needs ──▶ near: copies, in row order
+//                                                                      (the round's ratings index into them)
 //
-//   userNeeds, itemNeeds   bits of the rows that each round of each host needs: assembly/models/mf-near.ts
-//   near                   a piece for each host, with its copies. ccd solves one block at a time, and also uses it on a single host: for
-//                          this block of the rows, followed by its last changes
+//   userNeeds, itemNeeds   a bitmap of needed rows for each round of each host: assembly/models/mf-near.ts
+//   near                   a piece for each host, with its copies. ccd uses it even on a single host: it holds the
+//                          current block of each row, followed by the last changes of that block
 import { rangeOf, type Range } from '../../../../base/ranges.ts';
 import type { Dataset } from '../../../../data/dataset.ts';
 import type { BufferSpec, Context, Setup } from '../../../../program/program.ts';
@@ -30,11 +31,11 @@ import { partRange, shownAt } from '../spread.ts';
 import { rowsShape, type RowsOptions } from './layout.ts';
 import type { RowsContext } from './prepare.ts';
 
-/** Copied rows of the other side: whole rows, or one block of their columns. */
+/** Selects what to copy from the other side's rows: whole rows, or one block of their columns. */
 export type Near = {
   readonly side: Side;
   readonly name: 's' | 'Choices';
-  /** Number of the block; −1: whole rows. */
+  /** Index of the block, or −1 for whole rows. */
   readonly block: number;
 };
 
@@ -71,7 +72,7 @@ function partsIn(ctx: Sized, host: number, round: number): Range {
   return { first: first + own.first, last: first + own.last };
 }
 
-/** Bytes of the bits of the rows that a round of a side needs. */
+/** Bytes of one round's bitmap of needed rows. */
 const needBytes = (setup: { readonly data: Dataset }, side: Side) =>
   (Math.floor(sizeOf(setup, otherSide(side)) / 32) + 1) * 8;
 
@@ -84,7 +85,7 @@ export function nearBuffers(setup: Setup<RowsOptions>): readonly BufferSpec[] {
 
 type Needs = Sized & Pick<Context<unknown>, 'buffer'>;
 
-/** Place of the bits of the rows that a round needs; 0 on a single host, which has all rows. */
+/** Address of a round's bitmap of needed rows; 0 on a single host, which has all rows. */
 function needsAt(
   ctx: Needs,
   side: Side,
@@ -94,7 +95,7 @@ function needsAt(
   return ctx.buffer(`${side}Needs`) + (host * roundsOf(ctx) + round) * needBytes(ctx, side);
 }
 
-/** Place of the bits for the round that contains a part of this host. */
+/** Address of the bitmap for the round in which this host processes `part`. */
 export function needsOf(ctx: RowsContext, side: Side, part: number): number {
   const { host } = ctx.state;
   let round = 0;
@@ -129,7 +130,7 @@ function mostNeeded(ctx: RowsContext, host: number): number {
   return Math.max(...all);
 }
 
-/** Byte of a host's copies where the changes begin. */
+/** Byte offset of the changes within a host's `near` piece. */
 const changesFrom = (ctx: RowsContext, host: number): number =>
   mostNeeded(ctx, host) * ctx.state.shape.b * 4;
 
@@ -141,7 +142,7 @@ function makeNear(ctx: RowsContext, host: number): void {
   if (each > 0) ctx.pieces('near').make(host, mostNeeded(ctx, host) * each);
 }
 
-/** Places of the other side's rows in a round. `changes`: for ccd, the last changes of the same rows. */
+/** Addresses of the other side's rows in a round. `changes`: for ccd, the last changes of the same rows. */
 export function nearOf(ctx: RowsContext, { side, name, block }: Near) {
   const each = eachOf(ctx, name);
   const isWhole = block < 0;
@@ -149,8 +150,8 @@ export function nearOf(ctx: RowsContext, { side, name, block }: Near) {
     return { rows: shownAt(ctx, `${otherSide(side)}${name}`), each, changes: 0 };
   const near = ctx.pieces('near').at(ctx.state.host);
   if (isWhole) return { rows: near, each, changes: 0 };
-  // Kernels add B blocks to the address of a row to find its block B. These rows have only block B, so the address is
-  // lower by B blocks.
+  // Kernels find block B at an offset of B blocks into a row. These copies hold only block B, so the base address is
+  // shifted down by B blocks.
   const bytes = ctx.state.shape.b * 4;
   return {
     rows: near - block * bytes,
@@ -159,7 +160,7 @@ export function nearOf(ctx: RowsContext, { side, name, block }: Near) {
   };
 }
 
-/** Source of copies in the rows of a part: `bytes` of each row, from `at` on, every `stride` bytes. */
+/** A strided source to copy from: `bytes` per row, starting at address `at(part)`, with rows `stride` bytes apart. */
 type Source = {
   readonly bytes: number;
   readonly stride: number;
@@ -231,7 +232,7 @@ export function* findAllNeeds(ctx: Scheduler<RowsOptions>, side: Side): Walk<voi
   ctx.share(`${side}Needs`, 0, ctx.hosts.length * rounds * needBytes(ctx, side));
 }
 
-/** Allocates the copies of every host, after all needs are known. */
+/** Allocates the memory for the copies on every host, after all needs are known. */
 export const makeAllNear = (ctx: Scheduler<RowsOptions>) => run('makeNear', onHosts(ctx));
 
 /** Brings every host the rows that its next round needs. */

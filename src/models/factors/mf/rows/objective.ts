@@ -16,7 +16,7 @@ function totals(ctx: Scheduler<RowsOptions>, side: Side) {
   return { errors, penalty };
 }
 
-/** Sums a side's moments, which solving the other side needs. The sum of each group of parts goes from host to host. */
+/** Computes a side's Σ x xᵀ, needed to solve the other side. Each group of parts is accumulated from host to host. */
 export function* moments(ctx: Scheduler<RowsOptions>, side: Side): Walk<void> {
   if (ctx.options.confidence === 0) return;
   const { grid, lanes } = rowsShape(ctx);
@@ -41,8 +41,8 @@ export function* moments(ctx: Scheduler<RowsOptions>, side: Side): Walk<void> {
 }
 
 /**
- * The objective from the sums of the parts. `side`: the side whose sums have the errors of the present rows. For
- * implicit feedback these sums lack Σ (p·q)² over all pairs, which follows from the moments.
+ * The objective from the sums of the parts. `side`: the side whose error sums are up to date. For implicit feedback
+ * these sums lack Σ (p·q)² over all pairs, which is computed from the moments.
  */
 export function objectiveOf(ctx: Scheduler<RowsOptions>, side: Side) {
   const { kernels, options } = ctx;

@@ -15,7 +15,7 @@ import { nearFor, type Solving } from './solve.ts';
 import { run, showAll } from './phases.ts';
 import { moments, objectiveOf } from './objective.ts';
 
-/** ω: length of a step, relative to exact steps, which the first passes take. */
+/** Over-relaxation factor ω: step length relative to the exact step. The first pass of each stage uses ω = 1. */
 const overRelaxation = 1.3;
 
 const firstPasses = 4;
@@ -57,16 +57,16 @@ function* alternate(course: Course, pilot: boolean, pace: Pace): Walk<void> {
 }
 
 /**
- * `pass`: the next pass; negative ones find first values. `objective`: after the last pass; `before`: after the pass
- * before, or Infinity if the two cannot be compared. `lowered`: for ccd, the gain of each block when it was last
- * solved.
+ * `pass`: index of the next pass; negative indices are warm-up passes. `objective`: the latest objective. `before`: the
+ * objective that the next pass is compared with, or Infinity if λ differs. `lowered`: for ccd, the gain of each block
+ * when it was last solved.
  */
 type State = {
   pass: number;
   objective: number;
   before: number;
   lowered: number[];
-  /** True if the state has whole rows. Earlier versions saved the rows of ccd block by block. */
+  /** True if rows are stored whole. Checkpoints of older versions store the rows of ccd block by block. */
   whole?: boolean;
 };
 
@@ -114,7 +114,7 @@ function* descend(course: Course, descent: Descent, state: State, pace: Pace): W
   }
 }
 
-/** Converts a state with rows block by block to whole rows; all rows are on this host. */
+/** Converts an old checkpoint's block-by-block rows to whole rows. All rows must be on this host. */
 function putTogether(ctx: Scheduler<RowsOptions>, state: State): void {
   const { arena, kernels, options } = ctx;
   const { grid, b, blocks, rowBytes } = rowsShape(ctx);
@@ -137,7 +137,7 @@ function putTogether(ctx: Scheduler<RowsOptions>, state: State): void {
   }
 }
 
-/** The number of the first pass, and the pace of each pass. */
+/** The index of the first pass (negative with a warm-up), and ω and λ of each pass. */
 function planPasses(ctx: Scheduler<RowsOptions>) {
   const { options } = ctx;
   // A warm start needs no pilot and no penalty for noise: the model's directions are good already.

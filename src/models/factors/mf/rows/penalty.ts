@@ -1,24 +1,24 @@
-// The penalty of the first passes. Noise has directions, too: for a matrix with n_u and n_i ratings a row and noise
-// with standard deviation σ, their strength is up to about σ (1/√n_u + 1/√n_i), and a direction grows from pass to
-// pass if it is stronger than λ (Negahban and Wainwright 2012, whose λ is this norm). With a smaller λ the minimum
-// fits noise, the more the higher the rank. So the first passes have the λ of the noise, under which only stronger
-// directions grow. Then λ falls to the requested value: predictions are best soon afterwards, and the training still
-// ends at a minimum of the objective.
+// Continuation: the first passes use a larger λ. Pure noise has singular directions too. With n_u ratings per user, n_i
+// per item and noise of standard deviation σ, their strength is up to about σ (1/√n_u + 1/√n_i). A direction grows from
+// pass to pass if it is stronger than λ (Negahban and Wainwright 2012, whose λ is this norm). With a smaller λ the
+// minimum fits noise, and more so at higher ranks. So the first passes use λ_noise, under which only real directions
+// grow. Then λ decays to the requested value. Predictions are best soon afterwards, and the training still ends at a
+// minimum of the objective.
 //
 //   λ_t = max(λ, λ_noise 0.6^t)      λ_noise = 0.6 s (√(users/n) + √(items/n))
 //
-// s: standard deviation of the ratings, of which about 0.6 is noise if ratings are stars. The constants were chosen
-// by test errors of MovieLens 100k and of data like MovieLens 10M, which flatters figures on these.
+// s: standard deviation of the ratings. For star ratings, about 0.6 s is noise. The constants were tuned
+// on the test errors of MovieLens 100k and of data like MovieLens 10M, so results on these are optimistic.
 import type { Ratings } from '../../../../data/dataset.ts';
 
 const noiseShare = 0.6;
 const fall = 0.6;
-/** Number of passes until λ has its requested value, so that some passes are left with it. */
+/** λ reaches the requested value after at most this many passes, so that some passes are left to run with it. */
 const fallPasses = 4;
-/** Up to this multiple, λ counts as equal to the requested value. */
+/** λ snaps to the requested value once it is within this factor of it. */
 const near = 1.25;
 
-/** λ_noise for a sample of every `every`-th user with all ratings of these users. */
+/** λ_noise when training on all ratings of one in `every` users. */
 export function noisePenalty(data: Ratings, deviation: number, every: number): number {
   const { users, items, count } = data;
   return noiseShare * deviation * (Math.sqrt(users / count) + Math.sqrt((items * every) / count));

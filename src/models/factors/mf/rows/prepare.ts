@@ -1,5 +1,5 @@
-// Preparation of the ratings for solvers that go row by row: ratings of a user part are sorted by user, those of an
-// item part by item. Parsed chunks are first sorted by user part, and then by item part.
+// Prepares the ratings for the row-by-row solvers. A user part's ratings are sorted by user, and an item part's by
+// item. Parsed chunks are first sorted by user part, and then by item part.
 import { assert } from '../../../../base/assert.ts';
 import type { Room } from '../../../../data/rows/rooms.ts';
 import type { Context, PushContext } from '../../../../program/program.ts';
@@ -25,11 +25,11 @@ import { needsOf } from './near.ts';
 
 export type RowsState = MfState & {
   readonly shape: RowsShape;
-  /** Place of the kernel's plan. */
+  /** Address of the kernel's plan. */
   readonly plan: number;
-  /** Place of the open part's line. */
+  /** Address of the open part's line. */
   readonly line: number;
-  /** Place of the memory for solving rows; 0 until it is needed. */
+  /** Address of the scratch memory for solving rows; 0 until it is needed. */
   solveAt: number;
   /** Memory of copies that may still have to be sent to other hosts. */
   readonly sent: Room[];
@@ -44,21 +44,21 @@ export function startRowsWorker(
   return { ...startWorker(ctx, shape), shape, plan, line, solveAt: 0, sent: [] };
 }
 
-/** Opens a part, and returns the place of its line. Its arrays are in memory until this thread opens another part. */
+/** Opens a part, and returns the address of its line. Its arrays are in memory until this thread opens another part. */
 export function openPart(ctx: RowsContext, side: Side, part: number, pilot = false): number {
   const { store, line } = ctx.state;
   const at = lineAt(ctx, side, part, pilot);
   const found = readLine(ctx, at);
   const base = store.open(found);
   if (base === 0) return at;
-  // Starts are the first array of the group.
+  // Offset 0 marks an absent array, except for `starts`, which comes first in the group.
   const isThere = (name: keyof Line) => name === 'starts' || found[name] !== 0;
   const own = lineOf((name) => (isThere(name) ? base + found[name] : 0));
   setLine(ctx, line, own, found);
   return line;
 }
 
-/** Builds part `part` of a side: counts determine the places of its rows, and the chunks' segments fill them. */
+/** Builds part `part` of a side: the counts give each row's offset, and the chunks' segments fill the rows. */
 export function buildRows(ctx: RowsContext, part: number, { side }: { readonly side: Side }): void {
   const { kernels, arena, state, options } = ctx;
   const { store } = state;
@@ -95,7 +95,7 @@ export function buildRows(ctx: RowsContext, part: number, { side }: { readonly s
         values,
       });
     });
-    // Ratings of the pilot come first in each row; here they end.
+    // The pilot's ratings come first in each row. This records where they end.
     if (ends !== 0 && which === 0) arena.copy(ends, cursors, rows * 4);
   }
   state.rooms.give(room);
@@ -105,7 +105,7 @@ export function buildRows(ctx: RowsContext, part: number, { side }: { readonly s
   keepPart(ctx, side, part, { rows, count, starts, ids, values, weights, ends, residuals });
 }
 
-/** Places of the arrays of a part; 0: the part has no such array. `ends`: where the pilot's part of each row ends. */
+/** Addresses of a part's arrays, 0 if absent. `ends`: the end of the pilot's ratings in each row. */
 type Made = Line & { readonly rows: number; readonly count: number };
 
 /** Stores the arrays of a part, and writes its lines. */
@@ -127,7 +127,7 @@ function keepPart(ctx: RowsContext, side: Side, part: number, made: Made): void 
 
 const spread = 0.1;
 
-/** Sets the first rows of a part of both sides: small and random, with products near the mean. */
+/** Initialises the user and item rows of a part: small and random, with products near the mean. */
 export function firstRows(ctx: RowsContext, part: number): void {
   const { state, options, seed } = ctx;
   const { rank, bias } = options;

@@ -5,17 +5,17 @@
 //          alternating least squares; larger ranks are solved block by block, beginning with the values of the
 //          previous pass.
 //   ccd    block by block: the users' rows of a block, then the items' (CCD++, Yu et al. 2012, with b factors in
-//          place of one). Residuals of all ratings are stored twice, for users and for items; a phase first updates
-//          its own by the changes of the previous phase. Since residuals are large, states do not contain them: a run
-//          can resume only where they are recomputed, every eighth pass.
+//          place of one). Residuals of all ratings are stored twice, for users and for items. A phase first applies
+//          the previous phase's changes to its own copy. Residuals are too large for checkpoints, so a run can resume
+//          only at every eighth pass, where they are recomputed.
 //
 // A phase solves rows of one side, each from its own ratings and the fixed other side, so the result does not depend
 // on workers and hosts. Parts of about equal cost are distributed over the workers of all hosts; a host has the
 // ratings and the rows of its user parts and of its item parts, and temporary copies of other rows: near.ts.
 //
-// Two differences from plain alternation: steps are ω times as long as the exact ones (successive over-relaxation,
-// which still never raises the objective); and with many ratings, the first passes use an eighth of the users: they
-// find good first values, at an eighth of the cost.
+// There are two differences from plain alternation. Steps are ω times as long as the exact ones (successive
+// over-relaxation, which still never raises the objective). With many ratings, the first passes (the pilot) use an
+// eighth of the users, and find good initial values at an eighth of the cost.
 import { defineProgram } from '../../../../program/program.ts';
 import { everywhere, onParts, phased, type Scheduler, type Walk } from '../../../parts.ts';
 import { learnChoices } from '../choices.ts';
@@ -59,7 +59,7 @@ function* finish(ctx: Scheduler<RowsOptions>): Walk<void> {
   ctx.share('results', 0, resultsBytes);
 }
 
-/** A row costs as much as 8 more ratings; seeds of 0 leave the ids in their order. */
+/** For load balancing, a row's fixed cost equals 8 ratings. Seeds of 0 leave the ids unshuffled. */
 const order = { each: 8, seeds: { user: 0, item: 0 } };
 
 /** Computes the mean of the ratings, and their standard deviation for the first penalty. */
@@ -76,7 +76,7 @@ function planUnits(ctx: Scheduler<RowsOptions>): void {
   ctx.share('results', 0, resultsBytes);
 }
 
-/** Each turn takes all users, not a sample: compared with a pass of these solvers, it is fast. */
+/** Learns the choice factors from all users, not a sample: a turn is cheap compared with a pass of als or ccd. */
 const learnRowChoices = (ctx: Scheduler<RowsOptions>) =>
   learnChoices(ctx, rowsShape(ctx).grid, function* (side) {
     for (let round = 0; round < roundsOf(ctx); round++) {

@@ -10,7 +10,7 @@ import { lineAt, momentGroups, pilotEvery, readLine, roomBytes } from './layout.
 import { nearOf, type Near } from './near.ts';
 import { openPart, type RowsContext } from './prepare.ts';
 
-/** Most ratings of a row: each thread has memory for their residuals. */
+/** Maximum number of ratings in one row, because each thread allocates the residuals of the longest row. */
 const rowRatingsMax = 7_000_000;
 
 /** The length of the longest row. @throws ERR_LIMIT if it has more ratings than a thread has memory for */
@@ -32,7 +32,7 @@ export function longestRow(
 export type Solving = {
   readonly side: Side;
   readonly blocks: Range;
-  /** The block of the other side whose last changes the residuals do not include yet; −1: residuals are recomputed. */
+  /** The other side's block whose last changes must still be applied to the residuals. −1: recompute the residuals. */
   readonly applied: number;
   readonly pilot: boolean;
   readonly omega: number;
@@ -42,7 +42,7 @@ export type Solving = {
 
 const callRows = 256;
 
-/** The rows of the other side that a phase reads: a single block, if the residuals lack only its last changes. */
+/** Selects what a phase reads of the other side: whole rows if it recomputes the residuals, otherwise one block. */
 export const nearFor = ({ side, applied, blocks }: Solving): Near => ({
   side,
   name: 's',
@@ -129,7 +129,7 @@ export function sumMoments(
   state.rooms.give(room);
 }
 
-/** Computes errors and penalties of a part in f64. Errors are computed for users only, whose parts have every rating. */
+/** Computes errors and penalties of a part in f64. Only user parts compute errors: they cover every rating. */
 export function measureRows(
   ctx: RowsContext,
   part: number,
@@ -154,14 +154,14 @@ export function measureRows(
 
 export const nearChoices = (side: Side): Near => ({ side, name: 'Choices', block: -1 });
 
-/** Computes the rows of a part by which items are ranked: ../choices.ts. */
+/** Computes the choice factors of a part: see ../choices.ts. */
 export function chooseRows(
   ctx: RowsContext,
   part: number,
   { side }: { readonly side: Side },
 ): void {
   const { first, last } = partRange(ctx, side, part);
-  // The sorted ratings have this number subtracted already.
+  // The mean of the stored ratings, from which the result `mean` has already been subtracted.
   const middle = ratingsOf(ctx).mean - resultOf(ctx, 'mean');
   const unit = resultOf(ctx, 'scale') || 1;
   const line = openPart(ctx, side, part);

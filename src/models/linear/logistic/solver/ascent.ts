@@ -1,15 +1,15 @@
-// L2 on wide, sparse data begins with a dual ascent (assembly/logistic/ascent.ts; with a margin
-// assembly/margin/ascent.ts): a handful of passes gain as much as some thirty of Newton's method.
+// With L2 on wide, sparse data, the solver starts with dual coordinate ascent (assembly/logistic/ascent.ts, or
+// assembly/margin/ascent.ts for margin losses). A handful of its passes gain as much as about thirty Newton passes.
 //
-//   pass:  partitions take turns, some at once, to ascend over part of their rows on copies of w, in an order
-//          that is new each pass; w ← w + (1/σ) Σ_p Δw_p     (lanes.ts)
+//   pass:  partitions take turns, several at a time. Each ascends over part of its rows on a copy of w, in a row order
+//          that is reshuffled each pass; w ← w + (1/σ) Σ_p Δw_p     (lanes.ts)
 //
-// Partitions of a softmax take turns in an order that is new each pass, too: where all values are positive, a fixed
-// one makes each pass gain much less.
+// For a softmax, the order of the partitions is reshuffled too. If all feature values are positive, a fixed order makes
+// each pass gain much less.
 //
-// It ends when the estimated gap is small enough, or a pass no longer changes much: then Newton's steps continue from
-// its w. The intercept is a feature of value B, whose ridge pulls towards a centre that moves (method of
-// multipliers): in the end it is not penalized.
+// The ascent ends when the estimated gap is small enough, or when progress stalls. Newton's method then continues from
+// its w. The intercept is treated as a constant feature of value B. Its L2 penalty pulls towards a moving centre
+// (method of multipliers), so at convergence the intercept is not penalized.
 import { createPrng } from '../../../../base/prng.ts';
 import { boostFor, meetings } from '../../shared/lanes.ts';
 import {
@@ -27,18 +27,18 @@ import { sumCell } from '../../shared/sums.ts';
 import { machineOf, penalties, type Ascent, type Solver } from './state.ts';
 import { interceptsOf, over } from './vectors.ts';
 
-/** The first passes start without knowledge of the rows. */
+/** The stall test skips this many first passes, which start from uninformed duals. */
 const early = 3;
-/** One pass too many costs less than the Newton steps that a wrong estimate would need. */
+/** Safety factor on the tolerance: an extra pass costs less than the Newton steps after stopping too early. */
 const margin = 0.2;
 const passesMax = 30;
 /** A pass that lowers the gap by less than this share is worth less than a step of Newton's method. */
 const stalled = 0.5;
 
-/** With a margin more lanes at once take more passes, and more merges. Measured. */
+/** Partitions that ascend at once for margin losses. In measurements, more lanes needed more passes and merges. */
 const marginLanes = 2;
 
-/** An ascent that has w = 0 and this intercept. */
+/** The initial state of an ascent: w = 0, and the given intercept. */
 export const openAscent = (intercept: Ascent['centre']): Ascent => ({
   pass: 0,
   met: undefined,
@@ -46,17 +46,17 @@ export const openAscent = (intercept: Ascent['centre']): Ascent => ({
   pull: 0,
 });
 
-/** Numbers of a state for so many intercepts. */
+/** Expands a state value, scalar or array, to one number for each of `count` intercepts. */
 const numbersOf = (value: Ascent['centre'], count: number): readonly number[] =>
   Array.from({ length: count }, (_, k) => (typeof value === 'number' ? value : (value[k] ?? 0)));
 
 /**
- * Rounds of a softmax's pass, for which partitions come in a new order: measured, with one the gap falls a third as
- * fast.
+ * Minimum rounds per pass for a softmax. Each round reshuffles the partitions. In measurements, a single round made the
+ * gap fall only a third as fast.
  */
 const classRounds = 3;
 
-/** Turns of a pass, in which partitions ascend at once. */
+/** The turns of a pass. Each turn is a set of partitions that ascend at the same time. */
 function turnsOf({ seed, options }: Scheduler, pass: number, rounds: number, every: number) {
   const prng = createPrng(seed, pass);
   return Array.from({ length: rounds }, (_, round) => {
@@ -78,7 +78,7 @@ function* climb(solver: Solver, l2: number, pass: number, boost: number): Phases
   const every = Math.max(1, Math.floor(partitions / lanes));
   const { rounds: meets, sigma } = meetings(n, Math.ceil(partitions / every));
   const least = ctx.options.classes === undefined ? 1 : classRounds;
-  // A round goes over all columns, and sends those that hosts have in common: it is worth an entry for each column.
+  // With spread vectors, a round visits all columns and sends the shared ones. Allow one round per entry per column.
   const worth = isSpread(ctx) ? Math.floor(data.nonzeros / data.columns) : Infinity;
   const rounds = Math.max(least, Math.min(worth, Math.round(meets / every)));
   const machine = machineOf(solver);
@@ -118,7 +118,7 @@ export function* ascend(solver: Solver, ascent: Ascent): Phases<boolean> {
   ctx.report({ pass: state.passes, gapMet: met / value });
   const last = ascent.met ?? Infinity;
   ascent.met = met;
-  // The next pass would start from the state that this one has left.
+  // `met` is the gap measured during the pass. The gap that remains after it is extrapolated from its rate of decrease.
   const left = last === Infinity ? met : met * Math.min(1, met / last);
   const isEnough = left <= margin * options.tolerance * value;
   const isSlow = ascent.pass > early && met > stalled * last;

@@ -1,10 +1,10 @@
-// A direction on a block of features (proximal Newton; Yuan, Ho and Lin 2012): the quadratic model
-// of the loss with the penalty as it is,
+// Computes a proximal Newton direction on a block of features (Yuan, Ho and Lin 2012). It minimizes the quadratic model
+// of the loss plus the exact penalty,
 //
 //   min_u  g'(u − w) + ½ (u − w)' (G + l2 I) (u − w) + l1 ‖u‖₁        G = Σ h x xᵀ on the block
 //
-// solved by coordinate descent and conjugate gradients (src/models/linear/shared/block.ts). The schedule
-// says which features: those that violate optimality most, and all whose weight is not 0.
+// by coordinate descent and conjugate gradients (src/models/linear/shared/block.ts). The schedule picks the features:
+// all with a nonzero weight, and the worst violators of optimality.
 import { createPrng } from '../../../../base/prng.ts';
 import { solveBlock, type Block } from '../../shared/block.ts';
 import { curvatureOf, strideOf } from './gram.ts';
@@ -21,17 +21,17 @@ import { pickSpread, takeDiagonal } from './picks.ts';
 import { penalties, type Solver } from './state.ts';
 import { interceptsOf } from './vectors.ts';
 
-/** Features of the first block. A later block has up to this many features besides twice the support. */
+/** Size of the first block, in features. Later blocks have at most 2 × (nonzero weights) + this number. */
 const freshMin = 512;
 
 /**
- * Features in use for which a block has room, with others that may join them, if coordinate descent on the columns
- * is not possible instead (cycles.ts).
+ * Maximum number of nonzero weights in a block; the rest of the block is left for new features. It applies only if
+ * coordinate descent on the columns (cycles.ts) is not possible.
  */
 const usedMax = (3 * blockMax) / 4;
 /**
- * With more features, conjugate gradients on all of them (conjugate.ts) are better if l2 is at least this share of
- * l1: it keeps them from long steps that signs cut off.
+ * Above `usedMax` nonzero weights, conjugate gradients on all features (conjugate.ts) are better if l2 is at least this
+ * share of l1. The L2 term then prevents long steps, which would be truncated at sign changes.
  */
 const ridgeMin = 0.05;
 
@@ -41,26 +41,26 @@ const ridgeMin = 0.05;
  */
 const closing = { fall: cycles.closing, near: 0.85 } as const;
 
-/** Slope above which a feature that is not in use counts as a violation. */
+/** A feature with weight 0 counts as a violator if its gradient exceeds this threshold. */
 function nearOf(solver: Solver): number {
   const { l1 } = penalties(solver);
   return solver.state.fall > closing.fall ? l1 : closing.near * l1;
 }
 
 /**
- * Features of a block, in ascending order, from the vectors of the scheduler or of the partitions. The intercept is the
- * variable behind the last feature.
+ * Access to the features of a block, in ascending order, whether the vectors are on the scheduler or spread over the
+ * partitions. The intercept is the variable after the last feature.
  */
 export type Features = {
   readonly count: number;
   valueOf(vector: 'w' | 'g' | 'diagonal', slot: number): number;
-  /** Second moments of `size` variables, from about `rows` rows, into the buffer `square`. */
+  /** Estimates the second moments of `size` variables from about `rows` rows, into the buffer `square`. */
   moments(size: number, rows: number): Phases<void>;
   /** v.direction ← steps of the variables, and 0 for all other features. */
   move(steps: Float64Array): Phases<void>;
 };
 
-/** Places of the largest values other than 0, at most `most`, in ascending order. */
+/** Indices of the `most` largest positive values, in ascending index order. */
 function largest(values: Float64Array, most: number): number[] {
   const places: number[] = [];
   for (let j = 0; j < values.length; j++) if (values[j]! > 0) places.push(j);
@@ -70,9 +70,9 @@ function largest(values: Float64Array, most: number): number[] {
 }
 
 /**
- * The worst violators: features whose −g is farthest from the penalty's subdifferential. Features in use come first
- * while they fit, then as many others as there are in use, so that a block grows as fast as it has to. Undefined: too
- * many features are in use.
+ * Picks the worst violators: features whose −g is farthest from the penalty's subdifferential. Nonzero weights come
+ * first while they fit. As many new features follow (at least `freshMin`), so that the block can double each step.
+ * Returns undefined if there are too many nonzero weights.
  */
 function worst(solver: Solver): number[] | undefined {
   const { ctx, v } = solver;
@@ -92,7 +92,7 @@ function worst(solver: Solver): number[] | undefined {
   return largest(arena.f64.subarray(out / 8, out / 8 + d), blockMax - 1);
 }
 
-/** Static, cyclic, random: the next ones, violators or not, with all features in use. */
+/** For static, cyclic and random schedules: all nonzero weights, plus the next features, violators or not. */
 function next({ ctx, v, state }: Solver): number[] | undefined {
   const { d } = shapeOf(ctx);
   const used = ctx.kernels.lasso_support(d, v.w, v.search);
@@ -108,7 +108,7 @@ function next({ ctx, v, state }: Solver): number[] | undefined {
   return Array.from(picked).sort((a, b) => a - b);
 }
 
-/** Places of a block's vectors. */
+/** Addresses of a block's vectors. */
 function openBlock(ctx: Scheduler, count: number): Block {
   const stride = strideOf(count);
   const at = (index: number) => ctx.buffer('block') + index * stride * 8;
@@ -116,19 +116,19 @@ function openBlock(ctx: Scheduler, count: number): Block {
   return { count, stride, G: ctx.buffer('square'), ...places };
 }
 
-/** Rows for each feature of a block that a sample has to have. */
+/** Sample size for the curvature, in rows per feature of the block. */
 const rowsPerFeature = 8;
-/** Far from the end, judged by the last step's decrease, a sample of the rows gives the curvature well enough. */
+/** While the last step's relative decrease is above this, the curvature is estimated from a sample of the rows. */
 const far = 0.01;
 
-/** A block of more variables is solved less exactly: its matrix does not fit a cache. */
+/** Larger blocks are solved less exactly, because their matrix does not fit into the cache. */
 const wideBlock = 2048;
-/** Number of sweeps of coordinate descent that are worth it for a step far from the end. */
+/** Most sweeps of coordinate descent in one Newton step while the gap is still large. */
 const sweepsMax = 40;
 
 /**
- * Solves the block's subproblem: roughly while steps still change the objective by much, then so
- * well that the next duals certify (certificate.ts).
+ * Solves the block's subproblem. A rough solution suffices while steps still lower the objective a lot. Near the
+ * optimum it must be precise enough for the duality gap to reach the tolerance (certificate.ts).
  */
 function solve(solver: Solver, block: Block): void {
   const { ctx, state } = solver;
@@ -144,19 +144,19 @@ function solve(solver: Solver, block: Block): void {
     return;
   }
   const { l1 } = penalties(solver);
-  // Second moments in f32 give gradients to about 1e-6 of the amount that is to be removed.
+  // Second moments in f32 limit the gradient's accuracy to about 1e-6 of the initial violation.
   const least = (count > wideBlock ? 1e-3 : 2e-5) * violation;
   solveBlock(ctx, block, Math.max(least, Math.min(0.05 * violation, 0.6 * options.tolerance * l1)));
 }
 
 /**
- * v.direction ← the step of a block; returns the promised decrease: below 0, or 0 when there is none. Undefined:
- * too many features are in use for a block.
+ * v.direction ← the step of a block; returns the predicted change of the objective: negative, or 0 if there is no
+ * descent. Returns undefined if there are too many nonzero weights for a block.
  */
 export function* blockDirection(solver: Solver): Phases<number | undefined> {
   const { ctx, state } = solver;
   const { d } = shapeOf(ctx);
-  // A schedule that ignores violations may offer none: the next ones may have some.
+  // A schedule that ignores violations may pick a block without violators, so further blocks are tried.
   const tries = ctx.options.schedule === 'dynamic' ? 1 : Math.ceil((4 * d) / freshMin);
   for (let tried = 1; ; tried++) {
     const promise = yield* oneBlock(solver);
@@ -214,7 +214,7 @@ function* oneBlock(solver: Solver): Phases<number | undefined> {
     const own = slot < count ? l2 : 0;
     const diagonal = f32[block.G / 4 + slot * (block.stride + 1)]!;
     f64[block.l1 / 8 + slot] = slot < count ? l1 : 0;
-    // Rounding errors of f32 in G could make it indefinite; omitted rows make it flat.
+    // Adds to the diagonal: f32 rounding could make G indefinite, and a sample of the rows can miss curvature.
     const missed = rows < n ? Math.max(0, valueOf('diagonal', slot) - diagonal) : 0;
     f64[block.l2 / 8 + slot] = own + 1e-6 * diagonal + missed;
     f64[block.u / 8 + slot] = valueOf('w', slot);

@@ -1,15 +1,15 @@
-// The certificate: how far the objective can be from the optimum, by a dual point.
+// The certificate: a feasible dual point bounds the distance of the objective from the optimum.
 //
 //   D(a) = Σ c_i H(a_i) − 1/(2 l2) Σ_j max(0, |v_j| − l1)²,   v = Σ c_i y_i a_i x_i,  a_i ∈ [0, 1]
 //
 // H is the entropy −a ln a − (1 − a) ln(1 − a), and a = σ(−y z), for which v is minus the gradient of the loss.
 // Without l2 (lasso's penalty alone) all |v_j| must be at most l1; with an intercept Σ c_i y_i a_i has to be 0.
-// Duals are made so by a factor for each class, which is below 1: H(s a) ≥ s H(a), for H is concave and H(0) = 0. That
-// also holds for the losses of assembly/logistic/losses.ts, whose H is inf_z f(z) − u z for slopes u.
+// The duals are made feasible by scaling each class with a factor s ≤ 1. Then H(s a) ≥ s H(a), because H is concave and
+// H(0) = 0. That also holds for the losses of assembly/logistic/losses.ts, whose H is inf_z f(z) − u z for slopes u.
 //
 // A softmax has D(α) = Σ c_i H(α_i) − ‖G‖²/2 l2 at its probabilities α, with the gradient G, so that n F − D is
-// ‖G + l2 W‖²/2 l2 + ε·b, with the sums ε = Σ c_i (α_i − e_y) by class, which an intercept b wants to be 0. What is left of
-// them counts with the largest intercepts that the optimum can have.
+// ‖G + l2 W‖²/2 l2 + ε·b. Here b are the intercepts, and ε = Σ c_i (α_i − e_y) are per-class sums, which are 0 at the
+// optimal b. Any remaining ε is bounded using the largest intercepts that the optimum can have.
 import type { Step } from '../../shared/steps.ts';
 import { cell, shapeOf, type Phases } from './layout.ts';
 import { evaluate, goOn, valueAt } from './point.ts';
@@ -18,12 +18,12 @@ import { penalties, type Found, type Solver } from './state.ts';
 import { interceptsOf, largest, over } from './vectors.ts';
 
 type Balanced = {
-  /** Steps that make the balanced duals' vector, but for its sign, and its name. */
+  /** `steps` compute −v of the balanced duals. `vector` names where the result is. */
   readonly steps: readonly Step[];
   readonly vector: 'g' | 'curved';
-  /** The least factor of a class. */
+  /** The factor by which the heavier class is scaled down. */
   readonly factor: number;
-  /** True if that is the second class, or of other losses rows with negative slopes. */
+  /** True if the scaled class is the second one. For other losses, that means the rows with negative slopes. */
   readonly isSecond: boolean;
 };
 
@@ -47,8 +47,8 @@ function balanced({ ctx, v }: Solver): Balanced {
 }
 
 /**
- * Σ c H(a) of the balanced duals, at least. Entropies are never negative, so a factor may count for all of them; the same
- * terms of other losses may be.
+ * A lower bound on Σ c H(a) of the balanced duals. Entropies are never negative, so the factor can safely be applied to
+ * the whole sum. With other losses the terms can be negative, so it is applied only to the scaled class.
  */
 function entropyOf({ ctx }: Solver, { factor, isSecond }: Balanced): number {
   const all = sumCell(ctx, cell.entropy);
@@ -61,9 +61,10 @@ const spanOf = (values: ArrayLike<number>): number =>
   Math.max(...Array.from(values)) - Math.min(...Array.from(values));
 
 /**
- * Most that n F at w is above the optimum, u, of a softmax. The optimum's intercepts differ by no more than `odds` and the
- * largest difference r* between two scores of a row without them: else a class would have too many rows. With a step V from
- * W to the optimum l2/2 ‖V‖² ≤ u, so that r* ≤ r + √2 ‖x‖ ‖V‖ for the present r, and u is at most the root of
+ * For a softmax: an upper bound on u, the distance of n F(w) from the optimum. Let r be the largest difference between
+ * two scores of a row, without intercepts, and r* its value at the optimum. The optimal intercepts differ by at most
+ * odds + r*, where odds is the largest log ratio of class weights, or a class would get too much probability. The
+ * step V from W to the optimum has l2/2 ‖V‖² ≤ u, and r* ≤ r + √2 ‖x‖ ‖V‖. So u is at most the root of
  *
  *   u = ‖G + l2 W‖²/2 l2 + ε·b + ‖ε‖₁/2 (odds + r) + ‖ε‖₁ ‖x‖ √(u / l2)
  */
@@ -105,17 +106,17 @@ function* dualAt(solver: Solver): Phases<number> {
   return most > l1 ? (entropy * l1) / most : entropy;
 }
 
-/** The objective at w, and its largest distance from the optimum; both times n. */
+/** The objective at w and its duality gap, both times n. */
 export function* gapAt(solver: Solver): Phases<{ readonly value: number; readonly gap: number }> {
   const value = yield* valueAt(solver);
   return { value, gap: Math.max(0, value - (yield* dualAt(solver))) };
 }
 
-/** Rounds w to the nearest f32 values, which are returned, and measures them. */
+/** Rounds w to f32, as it will be saved, and returns the objective and gap of the rounded weights. */
 export function* round(solver: Solver): Phases<Found> {
   const { ctx, state } = solver;
   const { n } = shapeOf(ctx);
-  // Before rounding: for L2 the dual is sensitive to the square of a large column.
+  // The dual is taken before rounding: with L2, rounding errors enter it scaled by the square of a large column.
   const dual = yield* dualAt(solver);
   if (ctx.options.classes !== undefined) {
     yield* over(ctx, ['weights_round', 'all', 'w', 'w']);

@@ -20,26 +20,26 @@ type Sized = Pick<Setup<LogisticOptions>, 'data' | 'options' | 'partitions'>;
 /** Rows of one kernel call: about a millisecond. */
 const chunkRows = 512;
 
-/** Bytes of a row besides its duals: x·x̄, which is 0 here, ‖x‖², and Σ α ln α; f32. */
+/** Bytes per row in addition to its duals: x·x̄, which is 0 here, ‖x‖², and Σ α ln α; f32. */
 const dualBytes = 12;
 
-/** Bytes of a partition's duals. The same memory later has the probabilities of the rows. */
+/** Bytes of a partition's duals. The same memory later holds the probabilities of the rows. */
 export function chancesBytes(ctx: Sized, partition: number): number {
   const { n, width } = shapeOf(ctx);
   const { first, last } = partitionRows(n, ctx.partitions, partition);
   return Math.max(16, (last - first) * (width * 4 + (ascends(ctx) ? dualBytes : 0)));
 }
 
-/** The rows of a partition; duals: width × f32 a row, and the other numbers behind the duals of all rows. */
+/** The rows of a partition. `duals`: address of width f32 per row, followed by the other per-row arrays. */
 type Rows = { readonly directory: number; readonly count: number; readonly duals: number };
 
-/** Places of the rows' numbers, from the first row on. */
+/** Addresses of the per-row arrays. */
 function placesOf({ count, duals }: Rows, width: number) {
   const dots = duals + count * width * 4;
   return { alpha: duals, dots, norms: dots + count * 4, negEntropy: dots + count * 8 };
 }
 
-/** The first duals e_y, which belong to the weights 0. */
+/** Initialises the duals to e_y (one-hot labels), which corresponds to all weights being 0. */
 export function beginDuals(ctx: Push, rows: Rows, { width, all }: Columns, work: number): void {
   const { alpha, dots, norms, negEntropy } = placesOf(rows, width);
   const known = { storage: storageCode.csr, d: all, scale: 1, rowBytes: width * 4, mean: 0, M: 0 };
@@ -59,18 +59,18 @@ export function beginDuals(ctx: Push, rows: Rows, { width, all }: Columns, work:
 }
 
 type Lane = {
-  /** Steps [from, to) of the rows' order a·j + c. */
+  /** Visits rows in the shuffled order a·j + c, for j in [from, to). */
   readonly from: number;
   readonly to: number;
   readonly a: number;
   readonly c: number;
   readonly of: Pick<Round, 'inverse' | 'boost' | 'lanes'>;
-  /** Place for the gap and the loss that the rows measure on the way. */
+  /** Address for the sums of gap and loss, which are accumulated during the ascent. */
   readonly sums: number;
   readonly work: number;
 };
 
-/** Ascends from the weights in `seen`; their steps go to `summed`. */
+/** Ascends from the weights in `seen`, and writes the change of the weights to `summed`. */
 export function climbClasses(ctx: Push, rows: Rows, columns: Columns, lane: Lane): void {
   const { kernels, options } = ctx;
   const { width, all, seen, summed } = columns;

@@ -6,7 +6,7 @@
 // preconditioner is kept for several steps, as long as it helps.
 //
 // With l1 the direction moves only features that are free to move, and keeps their signs (Byrd, Chin, Nocedal and
-// Oztoprak 2016). This method remains if a block of all these features is too large.
+// Oztoprak 2016). This is the fallback if these features are too many for a block (block.ts).
 import { curvatureOf, strideOf } from './gram.ts';
 import {
   balanceBytes,
@@ -23,10 +23,10 @@ import { sumCell } from '../../shared/sums.ts';
 import { penalties, type Solver } from './state.ts';
 import { interceptsOf, over, summed } from './vectors.ts';
 
-/** Number of products of a direction above which another preconditioner is worth its time. */
+/** The preconditioner is rebuilt if the last direction took more than this many Hessian-vector products. */
 const patience = 5;
 const productsMax = 200;
-/** Most times that features are cut from a direction. */
+/** Maximum number of rounds in which `keepSigns` truncates a direction and solves again. */
 const cutsMax = 10;
 
 const isNarrow = ({ ctx }: Solver): boolean =>
@@ -67,14 +67,14 @@ function* centre({ ctx, v, state }: Solver): Phases<void> {
   state.moments = 'centred';
 }
 
-/** Number of rows that estimate the curvature: they take as long as a product, or longer if features need more rows. */
+/** Sample size for the curvature: as many rows as cost one Hessian-vector product, but at least 8 per variable. */
 function rowsFor(ctx: Scheduler): number {
   const { data, n, length } = shapeOf(ctx);
   const entries = data.storage === 'csr' ? data.nonzeros / Math.max(1, n) : data.columns;
   return Math.max(8 * length, (4 * n) / Math.max(1, entries));
 }
 
-/** Variables of a direction: the intercept is the last. */
+/** Number of variables in a direction, including the intercept, which comes last. */
 const variables = ({ ctx }: Solver): number => shapeOf(ctx).d + (ctx.options.intercept ? 1 : 0);
 
 /** The buffer `factor` ← the Cholesky factor of the matrix; false if rounding errors prevent one. */
@@ -141,7 +141,7 @@ function* precondition(solver: Solver, alpha = 0): Phases<number> {
   } else {
     const totals = interceptsOf(ctx, v.means).slice();
     const vectors = ['means', 'diagonal', 'residual', 'solved'] as const;
-    // An intercept without an own part shows what the means of the columns take from it.
+    // Infinity zeroes the intercept's own term, so `solved` gets only the correction due to the column means.
     const found = yield* over(
       ctx,
       ...moves,
@@ -181,7 +181,7 @@ function* multiply(solver: Solver): Phases<number> {
   return curvature;
 }
 
-/** v.residual ← minus the gradient of the features that are free, which v.free keeps too. */
+/** v.residual ← minus the gradient of the free features. With l1, v.free gets a copy. */
 function startResidual(solver: Solver): Phases<unknown> {
   const { l1, l2 } = penalties(solver);
   const free: readonly Step[] = [
@@ -197,7 +197,7 @@ function startResidual(solver: Solver): Phases<unknown> {
   );
 }
 
-/** Decrease that a step along v.direction promises: its slope, with the l1 penalty at the new point. */
+/** Predicted change of the objective for a full step along v.direction: the slope plus the change of the l1 term. */
 export function* promiseOf(solver: Solver): Phases<number> {
   const { l1, l2 } = penalties(solver);
   const [slope = 0, ridge = 0] = yield* over(
@@ -252,8 +252,8 @@ function* keepSigns(solver: Solver, least: number, share: number): Phases<void> 
 }
 
 /**
- * v.direction ← the direction, to a residual of `share` of the gradient's length. Returns the promised change of the
- * objective: below 0, or 0 if the direction promises no decrease.
+ * v.direction ← the direction, to a residual of `share` of the gradient's length. Returns the predicted change of the
+ * objective: negative, or 0 if there is no descent.
  */
 export function* newtonDirection(solver: Solver, share: number): Phases<number> {
   const { ctx, v, state } = solver;
@@ -298,7 +298,7 @@ export function* balanceClasses(
   solveClasses(classes, parts).forEach((value, k) => (intercepts[k]! += value));
 }
 
-/** The direction by the diagonal of the curvature alone, for steps that cutting off has turned uphill. */
+/** A fallback direction from the diagonal of the Hessian alone, used if truncation has made the step uphill. */
 function* shrinkingDirection(solver: Solver): Phases<number> {
   const { l1, l2 } = penalties(solver);
   yield* over(
