@@ -52,7 +52,7 @@ export type MailboxActor = Actor<MailboxSummary> & {
   ): Promise<Outcome<readonly Uint8Array[]>>;
   /** See World.readRemote. */
   read(path: string, from: number, bytes: number): Promise<Outcome<Uint8Array>>;
-  statistics(): Promise<readonly LinkStatistics[]>;
+  statistics(): Promise<Outcome<readonly LinkStatistics[]>>;
   /** Traffic of a watched run. */
   report(): Promise<Outcome<MailboxReport>>;
   /** Tells the other hosts why run `run` has failed on this host. */
@@ -105,7 +105,7 @@ export function mailboxActor(boot: Boot): MailboxActor {
       }),
     gather: (name, bytes, to) => outcome(() => there().link.gather(name, bytes, to)),
     read: (path, from, bytes) => outcome(() => there().link.read(path, from, bytes)),
-    statistics: () => Promise.resolve(joined?.link.statistics ?? []),
+    statistics: () => Promise.resolve({ ok: true, value: joined?.link.statistics ?? [] }),
     report() {
       const links = joined?.link.statistics ?? [];
       const { tableBytes = [], standing } = part ?? {};

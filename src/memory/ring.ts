@@ -12,7 +12,7 @@ import { assert } from '../base/assert.ts';
 import { limits } from '../base/limits.ts';
 import type { Arena } from './arena.ts';
 import { align } from './address.ts';
-import { ringHeadBytes } from './layout.ts';
+import { ringAt, ringHeadBytes } from './layout.ts';
 
 const WRAP = -1;
 /** A power of two, so that positions stay right when the free-running counters pass 2^32. */
@@ -103,4 +103,14 @@ export function openRingReader(arena: Arena, at: number): RingReader {
       return record;
     },
   };
+}
+
+/** Empties the rings of all threads before a run. */
+export function resetRings(arena: Arena): void {
+  const { layout } = arena;
+  for (let thread = 0; thread < layout.threadCount; thread++) {
+    for (const ring of ['inbox', 'reports', 'events'] as const) {
+      resetRing(arena, ringAt(layout, thread, ring));
+    }
+  }
 }

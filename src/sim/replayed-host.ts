@@ -21,7 +21,8 @@ import type { RunRecord } from '../runtime/record/run-record.ts';
 import { playWorker } from '../runtime/record/worker-tape.ts';
 import { openControl } from '../tables/control.ts';
 import type { TableLock } from '../tables/lock.ts';
-import { openStage, resetRings, type Acting } from '../supervisor/alone.ts';
+import { resetRings } from '../memory/ring.ts';
+import { openStage, type Acting } from '../supervisor/alone.ts';
 
 export type ReplayedHostOptions = Omit<Acting, 'keep'> & {
   readonly request: RunRequest;

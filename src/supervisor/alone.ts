@@ -4,8 +4,7 @@ import { assert } from '../base/assert.ts';
 import { takeAll } from '../base/steps.ts';
 import type { Arena } from '../memory/arena.ts';
 import { instantiate } from '../memory/kernels.ts';
-import { ringAt } from '../memory/layout.ts';
-import { resetRing } from '../memory/ring.ts';
+import { resetRings } from '../memory/ring.ts';
 import { openUserKernels } from '../memory/user-kernels.ts';
 import type { Kept } from '../program/passes.ts';
 import type { AnyProgram } from '../program/program.ts';
@@ -33,16 +32,6 @@ export type Acting = {
   /** Receives states of the run: see RunRequest.keepEveryMs. */
   keep?(kept: Kept): void;
 };
-
-/** Empties the mailboxes before a run. */
-export function resetRings(arena: Arena): void {
-  const { layout } = arena;
-  for (let thread = 0; thread < layout.threadCount; thread++) {
-    for (const ring of ['inbox', 'reports', 'events'] as const) {
-      resetRing(arena, ringAt(layout, thread, ring));
-    }
-  }
-}
 
 /** Opens the stage of an actor that has no thread of its own. Its events go to `options.onEvent`. */
 export function openStage(

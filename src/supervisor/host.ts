@@ -1,59 +1,48 @@
-// The supervisor of a host process: owns the shared memory, spawns the actors, starts and stops runs, and turns every
-// way an actor can end into one result or one error. It runs on the main thread, and never computes or blocks: its only
-// loop is a timer that polls shared memory.
-//
-//   host ── run(plan) ──▶ every actor (comlink)         one answer each, or the thread's end
-//   host ◀── events ring ── actor                       progress and log lines, every tickMs
-//   host ── stop word ──▶ every actor                 seen within limits.gateWaitMs, else terminate
-import { proxy } from 'comlink';
+// The supervisor of a host process: owns the shared memory and the threads of the actors, and plans and starts runs. It
+// runs on the main thread, and never computes or blocks. supervise.ts watches a run; membership.ts talks to other hosts.
 import { assert } from '../base/assert.ts';
 import { bareThread } from '../base/bare-threads.ts';
 import { fromFault, toFault, type Fault } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
 import type { EarlyEnd } from '../base/signals.ts';
 import { soloWorld, type World } from '../base/world.ts';
-import type { JoinOptions, JoinWatch, MailboxActor } from '../mailbox/actor.ts';
-import type { MailboxSummary } from '../mailbox/run.ts';
+import type { JoinOptions, JoinWatch } from '../mailbox/actor.ts';
 import { createMemory, openArena, type Arena } from '../memory/arena.ts';
 import { compileKernels, instantiate, type KernelVariant } from '../memory/kernels.ts';
-import { planLayout, ringAt } from '../memory/layout.ts';
+import { planLayout } from '../memory/layout.ts';
+import { resetRings } from '../memory/ring.ts';
 import type { Kernels } from '../memory/signatures.ts';
-import { receiver, type Event } from '../runtime/messages.ts';
-import type { LinkStatistics } from '../transport/network.ts';
-import { openRingReader, resetRing, ringRefusals } from '../memory/ring.ts';
-import type { Actor, Outcome, WorkerActor } from '../runtime/actor.ts';
-import { loadUserKernels } from './user-kernels.ts';
+import type { HostStatus } from '../program/events.ts';
+import type { AnyProgram } from '../program/program.ts';
+import type { Actor, WorkerActor } from '../runtime/actor.ts';
 import { adoptTables } from '../runtime/created-tables.ts';
+import type { WorkerSummary } from '../runtime/data-parallel.ts';
 import {
   planRun,
   schedulesItself,
-  type ClusterPlace,
   type RunPlan,
   type RunRequest,
   type Sending,
-  type ProgramSource,
 } from '../runtime/plan.ts';
-import { placeIn } from '../runtime/program-fault.ts';
-import type { HostStatus } from '../program/events.ts';
-import type { Filing, Kept } from '../program/passes.ts';
-import type { AnyProgram } from '../program/program.ts';
+import { withTickets, type RunRecord } from '../runtime/record/run-record.ts';
 import type { SchedulerSummary } from '../runtime/scheduler-loop.ts';
-import type { WorkerSummary } from '../runtime/data-parallel.ts';
-import { checkRecorded, withTickets, type RunRecord } from '../runtime/record/run-record.ts';
-import { ticketsOf } from '../runtime/record/tickets.ts';
 import { openControl, type Control } from '../tables/control.ts';
+import type { LinkStatistics } from '../transport/network.ts';
 import { ActorHandle } from './actor-handle.ts';
 import { Ending } from './ending.ts';
-import { Reporter } from './reporter.ts';
 import { openErrands, type Errands } from './errands.ts';
-import { resultOf, type RunResult, type Summary } from './run-result.ts';
+import { Membership } from './membership.ts';
 import type { Meters } from './meters.ts';
+import { Reporter } from './reporter.ts';
+import { recordOf, resultOf, type RunResult, type Summary } from './run-result.ts';
+import { supervise, type Handle, type RunHooks } from './supervise.ts';
 import { takeThread, type Role } from './thread.ts';
 import { startable } from './thread-fault.ts';
 import { unhurried } from './unhurried.ts';
-import { Watchdog } from './watchdog.ts';
+import { loadUserKernels } from './user-kernels.ts';
 
 export type { RunResult } from './run-result.ts';
+export type { RunHooks } from './supervise.ts';
 
 export type HostOptions = {
   readonly threads: number;
@@ -70,21 +59,6 @@ export type HostOptions = {
   readonly meters?: Meters;
   /** Bytes of its memory that stay unused: see planLayout. */
   readonly unusedBytes?: number;
-};
-
-/** Called on the main thread with reports of actors. `thread` is the worker's number. */
-export type RunHooks = {
-  onEvent?(event: Event, thread: number): void;
-  readonly signal?: AbortSignal;
-  /** Receives snapshots of the run's state, as often as the request asks for them. */
-  onKept?(kept: Kept): void;
-  /** Writes or reads parts of a state; the run waits for it. */
-  onFiling?(filing: Filing): Promise<void>;
-  /**
-   * Computes the program's objective from the table values at the addresses in `tables`; dense tables are in the order
-   * of the plan. All hosts compute it together; simulations call it after the run.
-   */
-  objective?(tables: RunPlan['tables']): Promise<number>;
 };
 
 /**
@@ -109,28 +83,6 @@ export type JobHost = Pick<
   errands(): Errands | undefined;
 } & Partial<Pick<Host, 'endEarly' | 'arrived' | 'keepState' | 'endedBy' | 'report' | 'files'>>;
 
-const tickMs = 25;
-
-type MailboxHandle = ActorHandle<MailboxSummary, MailboxActor>;
-type WorkerHandle = ActorHandle<WorkerSummary, WorkerActor>;
-/** Identifies an actor for the watchdog and in messages. */
-type Seat = { readonly index: number; readonly name: string; readonly threadId: number };
-type Watching = {
-  fail(fault: Fault): void;
-  /** Ends actors that ignore a stop. */
-  terminate(): void;
-  /** The line of the program that a thread is at, for messages. */
-  placeOf(threadId: number): Promise<string>;
-};
-type AnyHandle = WorkerHandle | ActorHandle<SchedulerSummary> | MailboxHandle;
-
-/** The source location at which a thread is stuck. Empty for built-in programs, whose lines users cannot look up. */
-async function placeOf(threadId: number, source: ProgramSource): Promise<string> {
-  if ('builtIn' in source) return '';
-  const { stackOf } = await import('./thread-stack.ts');
-  return placeIn(await stackOf(threadId), source);
-}
-
 export class Host {
   readonly arena: Arena;
   readonly kernels: Kernels;
@@ -143,18 +95,14 @@ export class Host {
   readonly loaders: number;
   readonly meters: Meters | undefined;
   readonly #control: Control;
-  readonly #pushTimeoutMs: number;
-  readonly #recording: boolean;
-  readonly #check: boolean;
-  readonly #builtInOnly: boolean;
+  readonly #options: HostOptions;
   readonly #records: RunRecord[] = [];
-  #workers: WorkerHandle[] = [];
+  #workers: ActorHandle<WorkerSummary, WorkerActor>[] = [];
   #errands: Errands | undefined;
   #scheduler: ActorHandle<SchedulerSummary> | undefined;
-  #mailbox: MailboxHandle | undefined;
+  /** Present once the host has begun to join others. */
+  #membership: Membership | undefined;
   #world: World;
-  #sending: Sending | undefined;
-  #runs = 0;
   #running = false;
   #broken = false;
   /** Why this host's run failed. It is reported to the other hosts. */
@@ -180,10 +128,7 @@ export class Host {
     this.kernels = instantiate(this.module, memory, this.meters?.own.kernels);
     this.#control = openControl(this.arena, threads);
     this.#ending = new Ending(this.#control);
-    this.#recording = options.recording === true;
-    this.#check = options.check === true;
-    this.#builtInOnly = options.builtInOnly === true;
-    this.#pushTimeoutMs = options.pushTimeoutMs ?? limits.pushTimeoutMs;
+    this.#options = options;
   }
 
   /** Spawns the workers early, so that their start overlaps with slow work such as reading. */
@@ -211,26 +156,9 @@ export class Host {
    * @throws ERR_PEER_LOST naming the ranks that did not join; ERR_CONFIG when this host is refused
    */
   async join(mesh: JoinOptions, sending: Sending, watch: JoinWatch): Promise<World> {
-    const mailbox: MailboxHandle = this.#spawn('mailbox', this.threads + 1);
-    this.#mailbox = mailbox;
-    const unwrap = <T>(outcome: Outcome<T>): T => {
-      if (outcome.ok) return outcome.value;
-      throw fromFault(outcome.fault);
-    };
-    const joined = unwrap(await mailbox.call((actor) => actor.join(mesh, proxy(watch))));
+    this.#membership = new Membership(this.#spawn('mailbox', this.threads + 1), sending);
+    this.#world = await this.#membership.join(mesh, watch);
     this.meters?.met();
-    this.#sending = sending;
-    this.#world = {
-      rank: mesh.rank,
-      size: mesh.size,
-      threads: joined.threads,
-      async allGather(name, bytes, receivers) {
-        return unwrap(await mailbox.call((actor) => actor.gather(name, bytes, receivers)));
-      },
-      async readRemote(path, from, bytes) {
-        return unwrap(await mailbox.call((actor) => actor.read(path, from, bytes)));
-      },
-    };
     return this.#world;
   }
 
@@ -247,10 +175,7 @@ export class Host {
       tell,
       rank: () => this.#world.rank,
       kernelTimes: () => this.meters?.kernelTimes(this.#userModule),
-      askMailbox: async () => {
-        const answer = await this.#mailbox?.call((actor) => actor.report());
-        return answer?.ok === true ? answer.value : undefined;
-      },
+      askMailbox: async () => this.#membership?.report(),
     });
     this.#reporter = reporter;
     return async (isWell) => {
@@ -266,13 +191,7 @@ export class Host {
 
   /** Traffic of the links so far. */
   async linkStatistics(): Promise<readonly LinkStatistics[]> {
-    const mailbox = this.#mailbox;
-    if (mailbox === undefined) return [];
-    const answer = await mailbox.call(async (actor) => ({
-      ok: true,
-      value: await actor.statistics(),
-    }));
-    return answer.ok ? answer.value : [];
+    return (await this.#membership?.linkStatistics()) ?? [];
   }
 
   #spawn<S, A extends Actor<S> = Actor<S>>(role: Role, thread: number): ActorHandle<S, A> {
@@ -287,7 +206,8 @@ export class Host {
       thread,
       ...(meters && { metering: meters.metering({ role, number }) }),
     };
-    const worker = startable(name, () => takeThread(role, this.#builtInOnly ? bareThread() : {}));
+    const options = this.#options.builtInOnly === true ? bareThread() : {};
+    const worker = startable(name, () => takeThread(role, options));
     return new ActorHandle<S, A>(worker, boot, () => this.#control.clock(thread));
   }
 
@@ -298,40 +218,91 @@ export class Host {
    */
   async run(program: AnyProgram, request: RunRequest, hooks: RunHooks = {}): Promise<RunResult> {
     assert(!this.#broken, 'a host whose run failed is closed, not used again');
-    const { rank, size, threads } = this.#world;
-    const mailbox = request.local === true ? undefined : this.#mailbox;
-    if (mailbox !== undefined) this.#runs += 1;
-    const place = mailbox &&
-      this.#sending && { rank, size, threads, run: this.#runs, sending: this.#sending };
+    const others = request.local === true ? undefined : this.#membership;
     this.#running = true;
-    const planned = await this.#plan(program, request, { place, signal: hooks.signal });
+    const planned = await this.#plan(program, request, { others, signal: hooks.signal });
     this.#control.reset();
     const plan = this.#reporter?.begin(planned, program.name, request.local === true) ?? planned;
-    const { layout } = this.arena;
-    for (let thread = 0; thread < layout.threadCount; thread++) {
-      for (const ring of ['inbox', 'reports', 'events'] as const) {
-        resetRing(this.arena, ringAt(layout, thread, ring));
-      }
-    }
-    this.errands();
-    const handles: AnyHandle[] = this.#workers.slice(0, plan.workers);
-    // With several hosts, rank 0 schedules.
-    const schedules = plan.scheduled && (mailbox === undefined || rank === 0);
-    if (schedules && !schedulesItself(plan)) {
-      this.#scheduler ??= this.#spawn('scheduler', this.threads);
-      handles.push(this.#scheduler);
-    }
-    if (mailbox !== undefined) handles.push(mailbox);
+    resetRings(this.arena);
+    const handles = this.#actorsFor(plan, others);
     this.#ending.begin(program, request);
-    const outcomes = await this.#supervise(handles, plan, hooks).finally(() => {
+    const summaries = await this.#supervise(plan, { handles, others, hooks }).finally(() => {
       this.#running = false;
       this.#ending.end(!this.#broken);
     });
     adoptTables({ arena: this.arena, plan }, Infinity);
-    if (this.#recording) this.#record(program, plan, outcomes);
-    const result = resultOf(plan, outcomes);
+    if (this.#options.recording === true) {
+      this.#records.push(recordOf(this.arena, plan, summaries));
+    }
+    const result = resultOf(plan, summaries);
     this.#reporter?.end(result.tableBytes);
     return result;
+  }
+
+  /** `others`: present for a run of all hosts. */
+  async #plan(
+    program: AnyProgram,
+    request: RunRequest,
+    { others, signal }: { others: Membership | undefined; signal: AbortSignal | undefined },
+  ): Promise<RunPlan> {
+    const { check, recording } = this.#options;
+    const place = others?.nextRun(this.#world);
+    try {
+      const wanted = check === true ? { ...request, check } : request;
+      const steps = planRun(this.arena, program, wanted, this.threads, place);
+      const plan = await unhurried(steps, signal);
+      return recording === true ? withTickets(this.arena, program, plan) : plan;
+    } catch (error) {
+      this.#running = false;
+      this.#tell(others, toFault(error));
+      throw error;
+    }
+  }
+
+  /** The actors that carry out a plan; spawns them if needed. */
+  #actorsFor(plan: RunPlan, others: Membership | undefined): readonly Handle[] {
+    this.errands();
+    const handles: Handle[] = this.#workers.slice(0, plan.workers);
+    // With several hosts, rank 0 schedules.
+    const schedules = plan.scheduled && (others === undefined || this.#world.rank === 0);
+    if (schedules && !schedulesItself(plan)) {
+      this.#scheduler ??= this.#spawn('scheduler', this.threads);
+      handles.push(this.#scheduler);
+    }
+    return others === undefined ? handles : [...handles, others.mailbox];
+  }
+
+  /** @throws the first fault of the run; the host is then broken */
+  async #supervise(
+    plan: RunPlan,
+    run: { handles: readonly Handle[]; others: Membership | undefined; hooks: RunHooks },
+  ): Promise<readonly Summary[]> {
+    const { handles, others, hooks } = run;
+    const keepsCode = this.meters !== undefined;
+    this.#userModule = await loadUserKernels(plan.userKernels, { debug: plan.check, keepsCode });
+    const { summaries, fault } = await supervise({
+      arena: this.arena,
+      control: this.#control,
+      plan,
+      userModule: this.#userModule,
+      handles,
+      mailbox: others?.mailbox,
+      pushTimeoutMs: this.#options.pushTimeoutMs ?? limits.pushTimeoutMs,
+      hooks,
+      tellOthers: (found) => this.#tell(others, found),
+      onTick: (nowMs) => this.#reporter?.tick(nowMs),
+    });
+    if (fault === undefined) return summaries;
+    this.#broken = true;
+    this.#fault ??= fault;
+    throw fromFault(fault);
+  }
+
+  /** Tells the other hosts of a run, if it has any, why it fails here. */
+  #tell(others: Membership | undefined, fault: Fault): void {
+    if (others === undefined) return;
+    this.#fault ??= fault;
+    others.tell(fault);
   }
 
   /**
@@ -357,187 +328,14 @@ export class Host {
     return this.#ending.by;
   }
 
-  #record(program: AnyProgram, plan: RunPlan, outcomes: readonly Summary[]): void {
-    const { tickets: room } = plan;
-    checkRecorded(plan);
-    if (room === undefined) {
-      this.#records.push({ kind: 'plain', scheduled: program.schedule !== undefined });
-      return;
-    }
-    const workers: Uint8Array[] = [];
-    let inputs: Uint8Array | undefined;
-    for (const outcome of outcomes) {
-      if ('tape' in outcome && outcome.tape) workers[outcome.tape.worker] = outcome.tape.bytes;
-      if ('inputs' in outcome) ({ inputs } = outcome);
-    }
-    const tickets = ticketsOf(this.arena, room);
-    this.#records.push({ kind: 'timed', tickets, workers, inputs });
-  }
-
-  async #plan(
-    program: AnyProgram,
-    request: RunRequest,
-    {
-      place,
-      signal,
-    }: { readonly place: ClusterPlace | undefined; readonly signal: AbortSignal | undefined },
-  ): Promise<RunPlan> {
-    try {
-      const wanted = this.#check ? { ...request, check: true } : request;
-      const steps = planRun(this.arena, program, wanted, this.threads, place);
-      const plan = await unhurried(steps, signal);
-      return this.#recording ? withTickets(this.arena, program, plan) : plan;
-    } catch (error) {
-      this.#running = false;
-      if (place !== undefined) this.#tell(toFault(error), place.run);
-      throw error;
-    }
-  }
-
-  /** Tells the other hosts the reason why run `run` fails here, so that none waits for this one. */
-  #tell(fault: Fault, run: number): void {
-    this.#fault ??= fault;
-    void this.#mailbox?.call((actor) => actor.fail(fault, run));
-  }
-
-  /** Starts the plan on all actors and watches until every one has answered or was terminated. */
-  async #supervise(
-    handles: readonly AnyHandle[],
-    plan: RunPlan,
-    hooks: RunHooks,
-  ): Promise<Summary[]> {
-    const userModule = await loadUserKernels(plan.userKernels, {
-      debug: plan.check,
-      keepsCode: this.meters !== undefined,
-    });
-    this.#userModule = userModule;
-    let fault: Fault | undefined;
-    const stop = (found: Fault) => {
-      fault ??= found;
-      this.#control.stop('failed');
-    };
-    const fail = (found: Fault) => {
-      if (fault === undefined && plan.cluster !== undefined) this.#tell(found, plan.cluster.run);
-      stop(found);
-    };
-    const pending = new Set<AnyHandle>(handles);
-    const summaries: Summary[] = [];
-    const settle = (handle: AnyHandle, outcome: Outcome<Summary>) => {
-      pending.delete(handle);
-      if (outcome.ok) summaries.push(outcome.value);
-      // Faults of the mailbox are known to the other hosts already.
-      else if (handle === this.#mailbox) stop(outcome.fault);
-      else fail(outcome.fault);
-    };
-    const answers = handles.map((handle) => {
-      handle.onKept = hooks.onKept?.bind(hooks);
-      handle.onFiling = (filing) => {
-        assert(hooks.onFiling !== undefined, 'only runs that are saved have files');
-        const done = () => this.#control.setFiled(filing.number);
-        hooks.onFiling(filing).then(done, (thrown: unknown) => fail(toFault(thrown)));
-      };
-      return handle.run(plan, userModule).then((outcome) => settle(handle, outcome));
-    });
-    const aborted = () =>
-      fail({ code: 'ERR_ABORTED', message: 'the run was stopped before its end' });
-    if (hooks.signal?.aborted) aborted();
-    hooks.signal?.addEventListener('abort', aborted, { once: true });
-    const { threadId = 0 } = handles[0] ?? {};
-    const scheduler = { index: plan.scheduler, name: 'the scheduler', threadId };
-    const seats = schedulesItself(plan) ? [...handles, scheduler] : handles;
-    const watch = this.#watch(seats, hooks, {
-      fail,
-      terminate: () => void this.#terminate(pending),
-      placeOf: (threadId) => placeOf(threadId, plan.program),
-    });
-    await Promise.all(answers);
-    watch.end();
-    hooks.signal?.removeEventListener('abort', aborted);
-    if (fault) {
-      this.#broken = true;
-      this.#fault ??= fault;
-      throw fromFault(fault);
-    }
-    return summaries;
-  }
-
-  async #terminate(pending: ReadonlySet<AnyHandle>): Promise<void> {
-    await Promise.all([...pending].map((handle) => handle.terminate()));
-  }
-
-  /** The timer: drains event rings, feeds the watchdog, and terminates actors that ignore a stop. */
-  #watch(
-    seats: readonly Seat[],
-    hooks: RunHooks,
-    { fail, terminate, placeOf }: Watching,
-  ): { end(): void } {
-    const { arena } = this;
-    const events = seats.map((seat) =>
-      receiver<Event>(openRingReader(arena, ringAt(arena.layout, seat.index, 'events'))),
-    );
-    const watchdog = new Watchdog(this.#pushTimeoutMs);
-    let stoppedAtMs: number | undefined;
-    let isStuck = false;
-    /** The incomplete log line of each actor: a long line arrives in several messages. */
-    const begun = seats.map(() => '');
-    const drain = () => {
-      events.forEach((ring, i) => {
-        for (let n = 0; n < 256; n++) {
-          let event = ring.take();
-          if (event === undefined) break;
-          if (event.kind === 'log') {
-            const line = begun[i] + event.line;
-            begun[i] = event.more === true ? line : '';
-            if (event.more === true) continue;
-            event = { kind: 'log', line };
-          }
-          hooks.onEvent?.(event, seats[i]?.index ?? i);
-        }
-      });
-    };
-    const tick = () => {
-      const nowMs = performance.now();
-      drain();
-      this.#reporter?.tick(nowMs);
-      const stuck = watchdog.step(
-        seats.map((seat) => this.#control.activityOf(seat.index)),
-        nowMs,
-      );
-      if (stuck && !isStuck) {
-        isStuck = true;
-        const who = seats[stuck.thread]?.name ?? 'an actor';
-        const clock = this.#control.clock(stuck.thread);
-        const what = `${who} is ${stuck.now} at clock ${clock} since ${Math.round(stuck.forMs)} ms`;
-        const remedy = 'a push must return within the push timeout: cut its work into more clocks';
-        void placeOf(seats[stuck.thread]?.threadId ?? 0).then((place) =>
-          fail({ code: 'ERR_TIMEOUT', message: `${what}; ${remedy}${place}` }),
-        );
-      }
-      if (this.#control.stopped()) stoppedAtMs ??= nowMs;
-      if (stoppedAtMs !== undefined && nowMs - stoppedAtMs > limits.stopGraceMs) terminate();
-    };
-    const timer = setInterval(tick, tickMs);
-    return {
-      end() {
-        clearInterval(timer);
-        drain();
-        for (const { index, name } of seats) {
-          const dropped = ringRefusals(arena, ringAt(arena.layout, index, 'events'));
-          const line = `${dropped} lines were dropped: ${name} wrote faster than can be shown`;
-          if (dropped > 0) hooks.onEvent?.({ kind: 'log', line }, index);
-        }
-      },
-    };
-  }
-
-  get #handles(): readonly AnyHandle[] {
-    const others = [this.#scheduler, this.#mailbox].filter((handle) => handle !== undefined);
-    return [...this.#workers, ...others];
+  get #handles(): readonly Handle[] {
+    const others = [this.#scheduler, this.#membership?.mailbox];
+    return [...this.#workers, ...others.filter((handle) => handle !== undefined)];
   }
 
   /** Frees all memory for the next job. Threads are kept but unref'd. Returns false if the host cannot be reused. */
   rest(): boolean {
-    if (this.#broken || this.#running || this.#mailbox !== undefined) return false;
+    if (this.#broken || this.#running || this.#membership !== undefined) return false;
     // A failed load leaves parsers behind that are still writing.
     if ((this.#errands?.pending() ?? 0) > 0) return false;
     this.arena.release(this.arena.layout.arenaAt);
@@ -554,22 +352,11 @@ export class Host {
   async close(fault?: Fault): Promise<void> {
     if (this.#running) {
       const message = 'the host was closed in the middle of a run';
-      this.#tell(fault ?? { code: 'ERR_ABORTED', message }, this.#runs);
+      this.#tell(this.#membership, fault ?? { code: 'ERR_ABORTED', message });
     }
-    await this.#leave(fault ?? this.#fault);
+    await this.#membership?.leave(fault ?? this.#fault);
     this.#broken = true;
     this.#control.stop('asked');
     await Promise.all(this.#handles.map((handle) => handle.terminate()));
-  }
-
-  /** Leaves the other hosts: they receive all packets sent so far, and do not report this host lost. */
-  async #leave(fault: Fault | undefined): Promise<void> {
-    const mailbox = this.#mailbox;
-    if (mailbox === undefined) return;
-    // A failed host must not wait for others that may be gone.
-    const mostMs = fault === undefined ? limits.leaveMs : limits.leaveFailedMs;
-    const late = setTimeout(() => void mailbox.terminate(), mostMs);
-    await mailbox.call((actor) => actor.leave(fault));
-    clearTimeout(late);
   }
 }

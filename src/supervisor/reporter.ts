@@ -10,6 +10,7 @@ import type { RunPlan } from '../runtime/plan.ts';
 import { awaitedBy, doings, type ThreadState } from '../runtime/waiting.ts';
 import type { Control } from '../tables/control.ts';
 import { readPolicy } from '../tables/table.ts';
+import { addLists } from './run-result.ts';
 import { TableCounts } from './table-counts.ts';
 
 /** Waiting time of a thread: `earlierMs` in earlier runs, `toldMs` as last reported. `sinceMs`: time of its last step. */
@@ -42,9 +43,6 @@ type Standstill = Pick<HostStatus, 'program' | 'stalenessBound' | 'hostClocks' |
   /** Clocks by thread. */
   readonly clocks: readonly number[];
 };
-
-const sum = (a: readonly number[], b: readonly number[]) =>
-  Array.from({ length: Math.max(a.length, b.length) }, (_, i) => (a[i] ?? 0) + (b[i] ?? 0));
 
 export class Reporter {
   readonly #options: ReporterOptions;
@@ -164,7 +162,7 @@ export class Reporter {
     // The threads know this host's clock at once, the mailbox only later.
     if (!scheduled || clocks.length === 0)
       clocks[rank()] = control.minClock(this.#run.plan.workers);
-    const all = sum(staleness, lags);
+    const all = addLists(staleness, lags);
     return {
       stalenessBound: scheduled || read.consistency === 'async' ? null : read.staleness,
       staleness: all.slice(0, all.findLastIndex((reads) => reads > 0) + 1),
@@ -183,7 +181,7 @@ export class Reporter {
     let lags: readonly number[] = [];
     const statuses = states.map((state, thread): WorkerStatus => {
       const gauge = this.#gaugeOf(thread, state, nowMs);
-      lags = sum(lags, gauge.lags);
+      lags = addLists(lags, gauge.lags);
       const waitsFor = state.doing === 'wait' ? awaitedBy(around, thread) : undefined;
       const own = { clock: state.clock, doing: state.doing, waitedMs: gauge.waitedMs };
       return waitsFor === undefined ? own : { ...own, waitsFor };

@@ -1,7 +1,10 @@
 // The result of a run: the summaries of its actors, added up.
 import type { MailboxSummary } from '../mailbox/run.ts';
+import type { Arena } from '../memory/arena.ts';
 import type { WorkerSummary } from '../runtime/data-parallel.ts';
 import type { RunPlan } from '../runtime/plan.ts';
+import { checkRecorded, type RunRecord } from '../runtime/record/run-record.ts';
+import { ticketsOf } from '../runtime/record/tickets.ts';
 import type { SchedulerSummary } from '../runtime/scheduler-loop.ts';
 
 export type Summary = WorkerSummary | SchedulerSummary | MailboxSummary;
@@ -20,7 +23,7 @@ export type RunResult = {
 };
 
 /** Adds two lists element-wise. */
-function addLists(a: readonly number[], b: readonly number[]): readonly number[] {
+export function addLists(a: readonly number[], b: readonly number[]): readonly number[] {
   return Array.from({ length: Math.max(a.length, b.length) }, (_, i) => (a[i] ?? 0) + (b[i] ?? 0));
 }
 
@@ -57,4 +60,17 @@ export function resultOf(plan: RunPlan, outcomes: readonly Summary[]): RunResult
     auditedPairs,
     tableBytes,
   };
+}
+
+/** The record of a run, from which `replay` repeats it. */
+export function recordOf(arena: Arena, plan: RunPlan, summaries: readonly Summary[]): RunRecord {
+  checkRecorded(plan);
+  if (plan.tickets === undefined) return { kind: 'plain', scheduled: plan.scheduled };
+  const workers: Uint8Array[] = [];
+  let inputs: Uint8Array | undefined;
+  for (const summary of summaries) {
+    if ('tape' in summary && summary.tape) workers[summary.tape.worker] = summary.tape.bytes;
+    if ('inputs' in summary) ({ inputs } = summary);
+  }
+  return { kind: 'timed', tickets: ticketsOf(arena, plan.tickets), workers, inputs };
 }
