@@ -298,4 +298,36 @@ test('wire: errors: an update that is not finite names table, row and clock', ()
   }
 });
 
+test('wire: log: changes of single rows share sections, in their order, beside sparse ones', () => {
+  bench.reset();
+  const specs = [301, 7].map((columns) => ({ name: `t${columns}`, rows: 40, columns }));
+  const [direct, packed] = [bench.tables(specs), bench.tables(specs)];
+  const [log, prng] = [bench.log(), createPrng(3)];
+  const views = direct.map((table) => openView(arena, place.kernels, table));
+  views.forEach((view, i) => view.point(direct[i]!.at, log, 0));
+  const changes = 2500;
+  for (let i = 0; i < changes; i++) {
+    const table = i % 500 > 490 ? 1 : 0;
+    const isSparse = i % 400 === 0;
+    // Magnitudes differ, so that sums in another order have other bits.
+    const valueOf = (column: number) => (isSparse && column > 0 ? 0 : 10 ** (6 * prng.uniform()));
+    const delta = Float32Array.from({ length: specs[table]!.columns }, (_, j) => valueOf(j));
+    views[table]!.inc(prng.below(40), delta);
+  }
+  fold(place, direct, log, { share: wholeTable, clock: 0 });
+  const halves = [0, 20].map((first) => () => ({ first, last: first + 20 }));
+  const sections = halves.flatMap((rangeOf) => {
+    const payloads = packLog(place, log, direct, rangeOf);
+    assert.ok(payloads.length > 1, 'the rows fill more than a payload');
+    for (const payload of payloads) {
+      assert.ok(payload.length <= limits.wireBytes);
+      assert.is(checkPayload(payload, packed, rangeOf), undefined);
+      addPayload(place, payload, packed, 0);
+    }
+    return payloads.flatMap(sectionsOf);
+  });
+  assert.equal(readTables(bench, packed), readTables(bench, direct));
+  assert.ok(sections.length < changes / 50, `${sections.length} sections`);
+});
+
 test.run();

@@ -63,18 +63,17 @@ export function sectionsOf(payload: Uint8Array): Section[] {
   return sections;
 }
 
+/** Bytes of the row and column numbers in a body, and the number of values behind them. */
+function sizesOf({ kind, first, count }: Section, columns: number) {
+  if (kind === sectionKind.entries) return { keyBytes: 8 * count + 4 * first, values: first };
+  if (kind === sectionKind.part) return { keyBytes: 4, values: count };
+  return { keyBytes: kind === sectionKind.rows ? 4 * count : 0, values: count * columns };
+}
+
 /** Sizes of a section's body: the bytes of its keys, the number of its values, and its total bytes. */
 export function bodyOf(section: Section, columns: number) {
-  const { kind, first, count, encoding } = section;
-  const keyBytes = {
-    [sectionKind.range]: 0,
-    [sectionKind.rows]: 4 * count,
-    [sectionKind.entries]: 8 * count + 4 * first,
-    [sectionKind.part]: 4,
-  }[kind];
-  const values = { [sectionKind.entries]: first, [sectionKind.part]: count }[kind];
-  const n = values ?? count * columns;
-  return { keyBytes: keyBytes ?? 0, values: n, bytes: (keyBytes ?? 0) + n * widthOf(encoding) };
+  const { keyBytes, values } = sizesOf(section, columns);
+  return { keyBytes, values, bytes: keyBytes + values * widthOf(section.encoding) };
 }
 
 type Check = {

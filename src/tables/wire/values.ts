@@ -137,6 +137,64 @@ function openEntryRun(writer: Writer) {
   };
 }
 
+/** Combines consecutive records of one dense row each in one section: a section for each takes five times as long. */
+function openRowRun(writer: Writer) {
+  const { arena, kernels } = writer.place;
+  const { counts } = stageOf(writer.place);
+  let records: DeltaRecord[] = [];
+  let valueBytes = 0;
+  const flush = (): void => {
+    const [head] = records;
+    if (head === undefined) return;
+    const count = records.length;
+    const header = { table: head.table, kind: sectionKind.rows, encoding: encodings.full };
+    const body = writer.section({ ...header, first: 0, count }, count * (4 + valueBytes));
+    records.forEach(({ first, values }, i) => {
+      arena.i32[body / 4 + i] = first;
+      arena.copy(body + 4 * count + i * valueBytes, values, valueBytes);
+    });
+    records = [];
+  };
+  return {
+    flush,
+    /** True for a record of one row that fits into a payload, and of whose values most are not 0. */
+    takes({ columns, rowBytes }: TablePlan, { kind, count, values }: DeltaRecord): boolean {
+      if (kind !== recordKind.range || count !== 1) return false;
+      if (4 + rowBytes + SLACK_BYTES > limits.wireBytes) return false;
+      kernels.rows_nonzeros(1, columns, rowBytes, 0, values, counts);
+      return 2 * arena.i32[counts / 4]! >= columns;
+    },
+    add({ columns }: TablePlan, record: DeltaRecord): void {
+      if (records[0] !== undefined && records[0].table !== record.table) flush();
+      valueBytes = 4 * columns;
+      if ((records.length + 1) * (4 + valueBytes) + SLACK_BYTES > writer.room()) {
+        flush();
+        writer.flush();
+      }
+      records.push(record);
+    },
+  };
+}
+
+/** Packs the rows of a range record that lie within `range`. */
+function packRangeRecord(
+  writer: Writer,
+  table: TablePlan,
+  { first, count, values }: DeltaRecord,
+  range: RowRange,
+): void {
+  const at = values - first * table.rowBytes; // the place that row 0 would have
+  const source = { table: { ...table, at }, encoding: encodings.full, take: false, skip: true };
+  const last = Math.min(first + count, range.last);
+  packRange(writer, { ...source, marks: undefined }, Math.max(first, range.first), last);
+}
+
+/** False if the record changes no row of `range`. A list of rows is not searched. */
+function mayChange({ kind, first, count }: DeltaRecord, range: RowRange): boolean {
+  const last = first + (kind === recordKind.range ? count : 1);
+  return kind === recordKind.rows || (first < range.last && last > range.first);
+}
+
 /**
  * Packs the records of `log` that lie within `rangeOf` of their table, unmerged and in order. Applied in order with
  * addPayload, they give the same bits as fold().
@@ -149,27 +207,23 @@ export function packLog(
 ): readonly Uint8Array[] {
   const writer = openWriter(place);
   const entries = openEntryRun(writer);
+  const rows = openRowRun(writer);
+  const ranges = tables.map(rangeOf);
   for (const record of log.records(tables)) {
-    const table = tables[record.table];
-    assert(table !== undefined, 'a delta names a table of the run');
-    const range = rangeOf(table);
-    const { kind, first, count, values } = record;
-    const mine = first >= range.first && first < range.last;
-    if (kind === recordKind.entries) {
-      if (mine) entries.add(record);
-      continue;
-    }
-    entries.flush();
-    if (kind === recordKind.span) {
-      if (mine) packSpan(writer, record);
-    } else if (kind === recordKind.rows) packRowsRecord(writer, table, record, range);
-    else {
-      const at = values - first * table.rowBytes; // the place that row 0 would have
-      const source = { table: { ...table, at }, encoding: encodings.full, take: false, skip: true };
-      const last = Math.min(first + count, range.last);
-      packRange(writer, { ...source, marks: undefined }, Math.max(first, range.first), last);
-    }
+    const [table, range] = [tables[record.table], ranges[record.table]];
+    assert(table !== undefined && range !== undefined, 'a delta names a table of the run');
+    if (!mayChange(record, range)) continue;
+    const { kind } = record;
+    const isRow = rows.takes(table, record);
+    if (!isRow) rows.flush();
+    if (kind !== recordKind.entries) entries.flush();
+    if (isRow) rows.add(table, record);
+    else if (kind === recordKind.entries) entries.add(record);
+    else if (kind === recordKind.span) packSpan(writer, record);
+    else if (kind === recordKind.rows) packRowsRecord(writer, table, record, range);
+    else packRangeRecord(writer, table, record, range);
   }
+  rows.flush();
   entries.flush();
   return writer.finish();
 }

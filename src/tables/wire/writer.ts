@@ -9,8 +9,7 @@ import { HEADER_BYTES, padded, type Section } from './format.ts';
 const LIST_BYTES = 256 * 1024;
 export const listRows = LIST_BYTES / 4;
 
-/** The parts of a thread's scratch, as byte offsets. */
-export function stageOf(place: FoldPlace) {
+function layOutStage(place: FoldPlace) {
   const stage = place.scratch;
   const values = stage + limits.wireBytesMax;
   const lists = values + 2 * limits.wireBytesMax;
@@ -33,6 +32,18 @@ export function stageOf(place: FoldPlace) {
     /** For merging sparse rows without touching the other parts. */
     merge: { ...place, scratch: merge, scratchBytes },
   };
+}
+
+type Stage = ReturnType<typeof layOutStage>;
+
+/** Cached, since every section of a payload needs the layout. */
+const stages = new WeakMap<FoldPlace, Stage>();
+
+/** The parts of a thread's scratch, as byte offsets. */
+export function stageOf(place: FoldPlace): Stage {
+  const stage = stages.get(place) ?? layOutStage(place);
+  stages.set(place, stage);
+  return stage;
 }
 
 type Header = Omit<Section, 'body' | 'bodyBytes'>;
