@@ -9,6 +9,8 @@ import { rangeOf } from '../../base/ranges.ts';
 import { together } from '../../base/together.ts';
 import type { Samples } from '../../data/dataset.ts';
 import { openCopier } from '../../data/rows/file-blocks.ts';
+import { bytesOf } from '../../data/tensors.ts';
+import { align } from '../../memory/address.ts';
 import { defineProgram, type Context, type PartitionWork } from '../../program/program.ts';
 import type { Train } from './define.ts';
 import type { Session, Tensor, TrainedModel, TrainRequest } from './model.ts';
@@ -97,6 +99,8 @@ export const occurringColumns = defineProgram<Task, PartitionWork, null>({
 
 const wordsOf = (columns: number): number => Math.ceil(columns / 32);
 
+const endOf = (tensor: Tensor): number => align(tensor.at + bytesOf(tensor), 16);
+
 /** Finds the model's tensors that have one row per column, and maps their names to their row lengths. */
 function widthsOf(state: (stored: Stored) => void, facts: TrainedModel['facts']) {
   const [one, two] = [1, 2].map((features) => tensorsOf(state, { ...facts, features }, {}));
@@ -127,8 +131,9 @@ async function numberColumns(
       options: { kind: 'mark', marks, before, list: 0 } satisfies Task,
     });
     const own = arena.u32.subarray(marks / 4, marks / 4 + words);
-    for (const theirs of await talk.gather(new Uint8Array(own.slice().buffer))) {
-      new Uint32Array(theirs.slice().buffer).forEach((word, i) => (own[i]! |= word));
+    for (const theirs of await talk.gather(arena.u8.subarray(marks, marks + words * 4))) {
+      const other = new Uint32Array(theirs.buffer, theirs.byteOffset, words);
+      for (let i = 0; i < words; i++) own[i]! |= other[i]!;
     }
   });
   const widths = from ? widthsOf(state, from.facts) : new Map<string, number>();
@@ -178,6 +183,7 @@ export function onOccurring<Values>(
     const renumber = (task: Pick<Task, 'kind' | 'weights'>) =>
       runHere(session, occurringColumns, { data, options: { ...places, ...task } satisfies Task });
     await renumber({ kind: 'number' });
+    const mark = arena.mark();
     const learnt = await train(session, {
       ...request,
       data: {
@@ -196,7 +202,11 @@ export function onOccurring<Values>(
     });
     assert(learnt.judge === undefined, 'these models know their metrics at once');
     const found = learnt.tensors as Readonly<Record<string, number>>;
-    const widths = widthsOf(state, { ...data, ...learnt.facts });
+    const facts = { ...data, ...learnt.facts };
+    // The wide weights reuse the memory of the solver's vectors.
+    const ends = tensorsOf(state, { ...facts, features: count }, found).map(endOf);
+    arena.release(Math.max(mark, ...ends));
+    const widths = widthsOf(state, facts);
     const weights = [...widths].map(([name, width]) => {
       return { name, width, from: found[name]!, to: arena.allocate(data.columns * width * 4) };
     });
