@@ -86,31 +86,38 @@ export function mf_order(
 }
 
 /**
- * Rewrites a chunk in place: ids become ranks, and ratings are stably sorted by user part.
+ * Rewrites a chunk in place: ids become ranks, and ratings are stably sorted by user part. Only ratings whose user has
+ * a rank in [firstUser, lastUser) are kept, at the start of the chunk.
  * ends: G × i32, where each part ends. work: 12 bytes for each rating + 4 G.
  */
 export function mf_partition(
-  count: i32, G: i32, user: usize, item: usize, value: usize,
+  count: i32, G: i32, firstUser: i32, lastUser: i32, user: usize, item: usize, value: usize,
   userRank: usize, itemRank: usize, userPart: usize, ends: usize, work: usize,
 ): void {
   memory.fill(ends, 0, <usize>G << 2);
   const bytes = <usize>count << 2;
   const users = work, items = work + bytes, values = items + bytes, next = values + bytes;
+  // Without a branch, so that many ranks are fetched at once: a rating that is not kept is overwritten by the next.
+  let kept: usize = 0;
   for (let j: usize = 0; j < bytes; j += 4) {
     const u = load<u32>(userRank + (<usize>load<u32>(user + j) << 2));
-    store<u32>(users + j, u);
-    store<u32>(items + j, load<u32>(itemRank + (<usize>load<u32>(item + j) << 2)));
-    const cell = ends + (<usize>load<u32>(userPart + (<usize>u << 2)) << 2);
+    store<u32>(users + kept, u);
+    store<u32>(items + kept, load<u32>(item + j));
+    store<u32>(values + kept, load<u32>(value + j));
+    kept += <usize>(u - <u32>firstUser < <u32>(lastUser - firstUser)) << 2;
+  }
+  for (let j: usize = 0; j < kept; j += 4) {
+    store<u32>(items + j, load<u32>(itemRank + (<usize>load<u32>(items + j) << 2)));
+    const cell = ends + (<usize>load<u32>(userPart + (<usize>load<u32>(users + j) << 2)) << 2);
     store<i32>(cell, load<i32>(cell) + 1);
   }
-  memory.copy(values, value, bytes);
   let sum = 0;
   for (let g: usize = 0; g < <usize>G << 2; g += 4) {
     store<i32>(next + g, sum);
     sum += load<i32>(ends + g);
     store<i32>(ends + g, sum);
   }
-  for (let j: usize = 0; j < bytes; j += 4) {
+  for (let j: usize = 0; j < kept; j += 4) {
     const u = load<u32>(users + j);
     const cell = next + (<usize>load<u32>(userPart + (<usize>u << 2)) << 2);
     const place = <usize>load<i32>(cell) << 2;

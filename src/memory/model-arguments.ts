@@ -89,7 +89,7 @@ export const modelArguments = {
   mf_block: ['runCount', 'rowBytes', 'slices', 'bias', 'itemCount', 'eta', 'weight', 'runs', 'ix', 'values', 'users', 'items', 'userDecay', 'userPrior', 'base', 'decay', 'prior', 'code'],
   mf_predict: ['count', 'rowBytes', 'bias', 'mean', 'scale', 'low', 'high', 'user', 'item', 'value', 'userRow', 'itemRow', 'users', 'items', 'out', 'sums'],
   mf_order: ['n', 'G', 'seed', 'each', 'counts', 'order', 'rank', 'sorted', 'starts'],
-  mf_partition: ['count', 'G', 'user', 'item', 'value', 'userRank', 'itemRank', 'userPart', 'ends', 'work'],
+  mf_partition: ['count', 'G', 'firstUser', 'lastUser', 'user', 'item', 'value', 'userRank', 'itemRank', 'userPart', 'ends', 'work'],
   mf_place: ['count', 'G', 'firstUser', 'mean', 'scale', 'step', 'user', 'item', 'value', 'itemPart', 'itemStarts', 'cells', 'ix', 'values'],
   mf_start_rows: ['n', 'rowBytes', 'lanes', 'seed', 'spread', 'one', 'ids', 'sums', 'rows'],
   mf_rates: ['n', 'items', 'lambda', 'c', 'meanCount', 'slices', 'counts', 'base', 'decay', 'prior'],

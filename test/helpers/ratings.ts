@@ -77,6 +77,8 @@ export function buildBlocks(lab: Lab, ratings: RatingSet, G: number, unit: [numb
     kernels.mf_partition(
       c.count,
       G,
+      0,
+      ratings.users,
       c.user,
       c.item,
       c.value,

@@ -141,6 +141,20 @@ onEveryBuild('mf_partition: chunks sorted by user part, input order kept, ends r
   });
 });
 
+onEveryBuild('mf_partition: only ratings of a range of users are kept', (lab) => {
+  lab.reset();
+  const ids = (values: readonly number[]) => lab.output(Int32Array.from(values));
+  const [user, item] = [ids([0, 1, 2, 3, 1, 2, 0]), ids([0, 1, 2, 0, 2, 1, 1])];
+  const value = lab.output(Float32Array.of(1, 2, 3, 4, 5, 6, 7));
+  const ends = lab.output(16);
+  const ranks = [ids([3, 2, 1, 0]), ids([10, 11, 12]), ids([0, 1, 2, 3])] as const;
+  lab.kernels.mf_partition(7, 4, 1, 3, user, item, value, ...ranks, ends, lab.output(100));
+  assert.equal([...lab.i32(ends, 4)], [0, 2, 4, 4]);
+  assert.equal([...lab.i32(user, 4)], [1, 1, 2, 2]);
+  assert.equal([...lab.i32(item, 4)], [12, 11, 11, 12]);
+  assert.equal([...lab.f32(value, 4)], [3, 6, 2, 5]);
+});
+
 /** A block of 5 users and 6 items, ix and values in run order. */
 function smallBlock(lab: Lab, lengths: readonly number[]) {
   const prng = prngOf(lengths.length + 1);

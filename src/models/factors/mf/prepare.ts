@@ -108,7 +108,7 @@ export function ownRatings(ctx: MfContext, ends: number): Range {
 
 /**
  * Rewrites a chunk in place: ids become row indices in training order, and ratings are sorted by the parts of `side`.
- * `isLast`: afterwards this host reads only the ratings of its own parts.
+ * `isLast`: only the ratings of this host's parts are kept.
  */
 function partitionChunk(
   ctx: MfContext,
@@ -121,9 +121,13 @@ function partitionChunk(
   const block = ratingsOf(ctx).blocks[index]!;
   const chunk = state.ratings.read(block);
   const ends = ctx.buffer('chunkEnds') + index * grid * 4;
+  const parts = isLast ? hostParts(ctx, grid, state.host) : { first: 0, last: grid };
+  const starts = ctx.buffer(`${side}Starts`) / 4;
   call(ctx, 'mf_partition', {
     count: chunk.count,
     G: grid,
+    firstUser: ctx.arena.i32[starts + parts.first]!,
+    lastUser: ctx.arena.i32[starts + parts.last]!,
     user: chunk[side],
     item: chunk[other],
     value: chunk.value,
