@@ -1,5 +1,7 @@
 // Thread code of the mailbox actor. The loop is in src/mailbox.
+import { transfer } from 'comlink';
 import { mailboxActor } from '../src/mailbox/actor.ts';
 import { serveActor, type ServeThread } from '../src/supervisor/actor-entry.ts';
 
-export const serve: ServeThread = (keep) => serveActor(mailboxActor, keep);
+export const serve: ServeThread = (keep) =>
+  serveActor((boot) => mailboxActor(boot, transfer), keep);

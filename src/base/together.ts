@@ -46,8 +46,6 @@ export async function toldByFirst<T>(world: World, compute: () => Promise<T>): P
   const tell = (bytes: Uint8Array) => world.allGather(name, bytes, { from: 0 });
   if (world.rank > 0) {
     const [message = new Uint8Array(0)] = await tell(new Uint8Array(0));
-    const fault = faultIn([message]);
-    if (fault !== undefined) throw fromFault(fault);
     return JSON.parse(decoder.decode(valueIn(message))) as T;
   }
   const value = await compute().catch(async (error: unknown) => {
@@ -60,19 +58,21 @@ export async function toldByFirst<T>(world: World, compute: () => Promise<T>): P
   return value;
 }
 
-/** Appends the tag to the bytes. The message is in shared memory, so the sending thread needs no copy. */
+/** A copy of the bytes with the tag appended. */
 function marked(mark: number, bytes: Uint8Array): Uint8Array {
-  const message = new Uint8Array(new SharedArrayBuffer(bytes.length + 1));
+  const message = new Uint8Array(bytes.length + 1);
   message.set(bytes);
   message[bytes.length] = mark;
   return message;
 }
 
-const valueIn = (message: Uint8Array) => message.subarray(0, -1);
+const faultOf = (bytes: Uint8Array) => fromFault(JSON.parse(decoder.decode(bytes)) as Fault);
 
-function faultIn(messages: readonly Uint8Array[]): Fault | undefined {
-  const found = messages.find((message) => message.at(-1) === marks.fault);
-  return found && (JSON.parse(decoder.decode(valueIn(found))) as Fault);
+/** The bytes of a message. @throws the fault that it holds */
+function valueIn(message: Uint8Array): Uint8Array {
+  const bytes = message.subarray(0, -1);
+  if (message.at(-1) === marks.fault) throw faultOf(bytes);
+  return bytes;
 }
 
 /**
@@ -98,9 +98,11 @@ export async function together<T>(
       const all = await world.allGather(`${name} ${stretch}.${round++}`, marked(mark, bytes), {
         ...(only !== undefined && { only, others }),
       });
-      const fault = faultIn(all);
-      if (fault !== undefined) throw fromFault(fault);
-      return all.map(valueIn);
+      return all.map((message, rank) => {
+        if (rank !== world.rank) return valueIn(message);
+        if (mark === marks.fault) throw faultOf(bytes);
+        return bytes;
+      });
     } catch (error) {
       over = true;
       throw error;

@@ -21,8 +21,8 @@ export type World = {
   /** Number of partitions, if a resumed state or the model's `cutBy` has set it. */
   readonly partitions?: number;
   /**
-   * Gathers bytes of all hosts, by rank: every host calls it with the same name. @throws ERR_PEER_LOST when a host
-   * is gone whose bytes are needed.
+   * Gathers bytes of the other hosts, by rank: every host calls it with the same name. It may take the buffer of
+   * `bytes` away, and leave the own rank's entry empty. @throws ERR_PEER_LOST when a host is gone whose bytes are needed.
    */
   allGather(name: string, bytes: Uint8Array, receivers?: Receivers): Promise<readonly Uint8Array[]>;
   /**

@@ -3,6 +3,7 @@ import { basename } from 'node:path';
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
 import type { ClusterPlace } from '../base/place.ts';
+import { together } from '../base/together.ts';
 import type { World } from '../base/world.ts';
 import type { Sending } from '../runtime/plan.ts';
 import type { Host } from '../supervisor/host.ts';
@@ -43,10 +44,7 @@ function termsOf(job: TrainJob): Readonly<Record<string, unknown>> {
 
 /** @throws ERR_CONFIG, on all hosts, if they were started with different options */
 async function checkTerms(world: World, job: TrainJob): Promise<void> {
-  const bytes = new TextEncoder().encode(JSON.stringify(termsOf(job)));
-  const all = (await world.allGather('terms', bytes)).map(
-    (text) => JSON.parse(new TextDecoder().decode(text)) as Record<string, unknown>,
-  );
+  const all = await together(world, 'terms', (talk) => talk.exchange(termsOf(job)));
   const [first = {}] = all;
   const word = (value: unknown) => (value === undefined ? 'not given' : JSON.stringify(value));
   all.forEach((terms, rank) => {

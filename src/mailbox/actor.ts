@@ -71,7 +71,10 @@ async function outcome<T>(act: () => Promise<T>): Promise<Outcome<T>> {
   }
 }
 
-export function mailboxActor(boot: Boot): MailboxActor {
+/** Marks an answer whose buffers move to the caller's thread, instead of being copied. */
+type Transfer = <T>(answer: T, buffers: ArrayBuffer[]) => T;
+
+export function mailboxActor(boot: Boot, transfer: Transfer): MailboxActor {
   let joined: { readonly mesh: Mesh; readonly link: Link } | undefined;
   const there = () => {
     assert(joined !== undefined, 'the host has joined');
@@ -103,7 +106,16 @@ export function mailboxActor(boot: Boot): MailboxActor {
         joined = { mesh, link };
         return { threads: mesh.threads };
       }),
-    gather: (name, bytes, to) => outcome(() => there().link.gather(name, bytes, to)),
+    async gather(name, bytes, to) {
+      const all = await outcome(() => there().link.gather(name, bytes, to));
+      if (!all.ok) return all;
+      // The own bytes stay here: they may have to be sent again.
+      const value = all.value.map((part) => (part === bytes ? new Uint8Array(0) : part));
+      const buffers = value.flatMap(({ buffer }) =>
+        buffer instanceof ArrayBuffer ? [buffer] : [],
+      );
+      return transfer({ ok: true, value }, buffers);
+    },
     read: (path, from, bytes) => outcome(() => there().link.read(path, from, bytes)),
     statistics: () => Promise.resolve({ ok: true, value: joined?.link.statistics ?? [] }),
     report() {

@@ -219,9 +219,7 @@ export class Link implements NetworkListener {
   /** Copies one piece into its part, so that no turn of the event loop copies more than a piece. */
   #take(rank: number, { name, from, of }: GatherMessage, payload: Uint8Array): void {
     const gathering = this.#gathering(name);
-    // Shared memory, so that the supervisor's thread gets it without a copy.
-    const fresh = () => ({ bytes: new Uint8Array(new SharedArrayBuffer(of)), missing: of });
-    const part = (gathering.parts[rank] ??= fresh());
+    const part = (gathering.parts[rank] ??= { bytes: new Uint8Array(of), missing: of });
     part.bytes.set(payload, from);
     part.missing -= payload.length;
     this.#settle(name, gathering);

@@ -1,5 +1,5 @@
 // A host as a member of a job of several hosts: the supervisor's calls to its mailbox thread, from joining to leaving.
-import { proxy } from 'comlink';
+import { proxy, transfer } from 'comlink';
 import { fromFault, type Fault } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
 import type { World } from '../base/world.ts';
@@ -37,8 +37,9 @@ export class Membership {
       rank: mesh.rank,
       size: mesh.size,
       threads,
+      // Buffers are transferred, not shared: V8 frees shared ones so late that gigabytes pile up while a model is saved.
       allGather: (name, bytes, receivers) =>
-        this.#ask((actor) => actor.gather(name, bytes, receivers)),
+        this.#ask((actor) => actor.gather(name, transfer(bytes, [bytes.buffer]), receivers)),
       readRemote: (path, from, bytes) => this.#ask((actor) => actor.read(path, from, bytes)),
     };
   }

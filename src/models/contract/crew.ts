@@ -6,6 +6,8 @@ import type { Session, Tensor, TrainedModel } from './model.ts';
 import { withCrew } from './weights.ts';
 import { isShared, joined, rowsHere, windowsOf, type Crew, type Rows } from './windows.ts';
 
+const none = new Uint8Array(0);
+
 /** Encodes rows as a message: index of the first row, length of `list` (−1 if absent), `list`, `bytes`. */
 function packed({ first, list, bytes }: Rows): Uint8Array {
   const end = 8 + (list?.byteLength ?? 0);
@@ -35,12 +37,13 @@ export async function collectRows(
 ): Promise<Uint8Array> {
   const here = rowsHere(arena, tensor, { first, last });
   const isSent = isShared(tensor) && talk !== alone;
-  const all = isSent ? await talk.gather(packed(here), to) : undefined;
-  if (rank !== to) return new Uint8Array(0);
+  const all = isSent ? await talk.gather(rank === to ? none : packed(here), to) : undefined;
+  if (rank !== to) return none;
   // Rows produced by `lay` must be copied: the next range overwrites their buffer.
   const isWhole = here.bytes.length === (last - first) * sizeOf(tensor).rowBytes;
   if (!isSent && tensor.lay === undefined && isWhole) return here.bytes;
-  return joined(all?.map(unpacked) ?? [here], tensor, { first, last });
+  const found = all?.map((message, from) => (from === to ? here : unpacked(message))) ?? [here];
+  return joined(found, tensor, { first, last });
 }
 
 async function copyToAll({ arena, talk }: Crew, from: Tensor): Promise<Tensor> {

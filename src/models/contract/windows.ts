@@ -64,7 +64,10 @@ export function joined(found: readonly Rows[], tensor: Tensor, { first, last }: 
   return whole;
 }
 
-/** Scatters rows of `width` words to the row indices in `list`. The rows are too short for one `set` call each. */
+/** Rows of fewer words are copied faster by a loop than by a call of `set`. */
+const setWords = 32;
+
+/** Scatters rows of `width` words to the row indices in `list`. */
 function placeRows(
   whole: Uint8Array,
   list: Int32Array,
@@ -72,9 +75,10 @@ function placeRows(
 ): void {
   const from = new Uint32Array(bytes.buffer, bytes.byteOffset, bytes.length / 4);
   const to = new Uint32Array(whole.buffer);
-  for (let i = 0, at = 0; i < list.length; i++) {
+  for (let i = 0, at = 0; i < list.length; i++, at += width) {
     const place = (list[i]! - first) * width;
-    for (let k = 0; k < width; k++) to[place + k] = from[at++]!;
+    if (width >= setWords) to.set(from.subarray(at, at + width), place);
+    else for (let k = 0; k < width; k++) to[place + k] = from[at + k]!;
   }
 }
 
