@@ -16,7 +16,7 @@ export async function withCallbacks<T>(
 ): Promise<T> {
   const failed = new AbortController();
   // Not `addEventListener`: if many fits share one signal, Node would warn of a listener leak.
-  const either = AbortSignal.any(signal ? [signal, failed.signal] : [failed.signal]);
+  const either = signal ? AbortSignal.any([signal, failed.signal]) : failed.signal;
   const errors: unknown[] = [];
   let over = false;
   const fail = (error: unknown) => {
