@@ -4,13 +4,15 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { rangeOf, type Range } from '../../src/base/ranges.ts';
+import { together } from '../../src/base/together.ts';
 import { soloWorld, type World } from '../../src/base/world.ts';
 import { createMemory, openArena } from '../../src/memory/arena.ts';
 import { planLayout } from '../../src/memory/layout.ts';
 import type { LaidRows, Tensor, TrainedModel } from '../../src/models/contract/model.ts';
 import { loadModel, saveModel } from '../../src/models/contract/saved.ts';
 import { hashModel } from '../../src/models/contract/weights.ts';
-import { reserveFolder } from '../../src/models/contract/model-folder.ts';
+import { writeParts } from '../../src/models/contract/parts.ts';
+import { nowhere, reserveFolder } from '../../src/models/contract/model-folder.ts';
 import type { ModelCard } from '../../src/models/contract/card.ts';
 import { limits } from '../../src/base/limits.ts';
 import { tablesOf } from '../../src/models/own/scorer.ts';
@@ -213,5 +215,55 @@ test('spread models: a host that fails fails the save on all, and the older mode
     assert.is(readFileSync(join(folder, 'model.json'), 'utf8'), before);
     assert.equal(readdirSync(folder).sort(), ['model.json', 'weights.safetensors']);
   }));
+
+const scattered = (world: World) => {
+  const { arena, trained } = shareOf(world);
+  return { arena, tensors: trained.tensors.filter(({ lay }) => lay !== undefined) };
+};
+
+test(
+  'models in parts: hosts that can write share the rows that are scattered over all',
+  inParts(async () => {
+    const written = [0, 0, 0];
+    const hashes = new Set<string>();
+    const done = await onAll(fakeWorlds(3), async (world) => {
+      const { rank } = world;
+      const { arena, tensors } = scattered(world);
+      const write = (piece: Uint8Array) => Promise.resolve(void (written[rank]! += piece.length));
+      const place = { open: async () => ({ ...(await nowhere.open()), write }) };
+      const { modelHash } = await together(world, 'weights', (talk) =>
+        writeParts({ arena, rank, talk }, tensors, rank === 1 ? undefined : place),
+      );
+      hashes.add(modelHash);
+    });
+    assert.ok(done.every(({ status }) => status === 'fulfilled'));
+    const { arena, tensors } = scattered(soloWorld(1));
+    hashes.add(await hashModel(arena, { model: 'mlr', facts: {}, tensors }));
+    assert.is(hashes.size, 1);
+    assert.is(written[1], 0);
+    // Shares end with whole blocks of 256 KiB.
+    const half = (rows * columns * 4) / 2;
+    for (const rank of [0, 2]) assert.ok(Math.abs(written[rank]! - half) <= 2 ** 18, written.join());
+  }),
+);
+
+test(
+  'models in parts: a host that cannot write its share fails the save on all',
+  inParts(async () => {
+    const done = await onAll(fakeWorlds(3), (world) => {
+      const { arena, tensors } = scattered(world);
+      let writes = 0;
+      const write = () =>
+        world.rank === 1 && ++writes > 1 ? Promise.reject(new Error('disk full')) : Promise.resolve();
+      const place = { open: async () => ({ ...(await nowhere.open()), write }) };
+      return together(world, 'weights', (talk) =>
+        writeParts({ arena, rank: world.rank, talk }, tensors, place),
+      );
+    });
+    for (const one of done) {
+      assert.match(String(one.status === 'rejected' && one.reason), /disk full/);
+    }
+  }),
+);
 
 test.run();

@@ -1,6 +1,7 @@
 // Saves the weights of a large model in several files, called parts. Each host writes its own rows straight from
-// memory. Rank 0 also writes the rows of hosts that cannot access the folder. The card lists the parts and is written
-// last: only then is the model complete.
+// memory. Rows that are scattered over the hosts, as in mf, are exchanged so that each host writes a range.
+// Rank 0 also writes the rows of hosts that cannot access the folder. The card lists the parts and is written last: only
+// then is the model complete.
 //
 //   weights-1f….safetensors   vectors: rows 0 … 3,999,743           by rank 0, with the tensors that every host has
 //   weights-7c….safetensors   vectors: rows 3,999,744 …             by rank 1
@@ -11,7 +12,7 @@
 // the hash of the model is, too.
 import { createHash } from 'node:crypto';
 import { limits } from '../../base/limits.ts';
-import type { Range } from '../../base/ranges.ts';
+import { rangeOf, type Range } from '../../base/ranges.ts';
 import { alone } from '../../base/together.ts';
 import { headerOf } from '../../data/safetensors.ts';
 import { sizeOf } from '../../data/tensors.ts';
@@ -50,6 +51,24 @@ function cut({ rows, rowBytes }: ReturnType<typeof sizeOf>, own: Range): readonl
   });
 }
 
+/** The hosts that write the tensor with this index, each with its rows. */
+function sharesOf(tensor: Tensor, index: number, members: readonly Member[]) {
+  const { rows } = sizeOf(tensor);
+  const all = { first: 0, last: rows };
+  if (!isShared(tensor)) return [{ rows: all, by: 0, isCollected: false }];
+  if (tensor.own !== undefined) {
+    return members.map(({ own, writes }, host) => {
+      return { rows: own[index] ?? all, by: writes ? host : 0, isCollected: !writes };
+    });
+  }
+  const writers = members.flatMap(({ writes }, host) => (writes ? [host] : []));
+  return writers.map((by, i) => ({
+    rows: rangeOf(rows, writers.length, i),
+    by,
+    isCollected: true,
+  }));
+}
+
 /** Assigns the rows of all tensors to files. Every host computes the same plan. */
 function planParts(tensors: readonly Tensor[], members: readonly Member[]): readonly Planned[] {
   const parts: (Planned & { readonly slices: Slice[]; bytes: number })[] = [];
@@ -67,14 +86,8 @@ function planParts(tensors: readonly Tensor[], members: readonly Member[]): read
     open.bytes += bytes;
   };
   for (const [i, tensor] of tensors.entries()) {
-    const size = sizeOf(tensor);
-    const all = { first: 0, last: size.rows };
-    const owners = tensor.own === undefined ? [all] : members.map(({ own }) => own[i] ?? all);
-    for (const [host, own] of owners.entries()) {
-      const writes = members[host]!.writes;
-      const isCollected = isShared(tensor) && (tensor.own === undefined || !writes);
-      const kind = { by: writes ? host : 0, isCollected };
-      for (const rows of cut(size, own)) add({ tensor, rows }, kind);
+    for (const { rows: share, ...kind } of sharesOf(tensor, i, members)) {
+      for (const rows of cut(sizeOf(tensor), share)) add({ tensor, rows }, kind);
     }
   }
   return parts;
@@ -103,21 +116,56 @@ async function collectEnds(
 /** Blocks that are collected at a time. */
 const collectedBlocks = 16;
 
-/** The blocks of a slice, on the host that writes them. `end`: the last block, if other hosts have rows of it. */
-async function* blocksOf(
-  crew: Crew,
-  { tensor, rows }: Slice,
-  { by, isCollected, end }: Planned & { readonly end: Uint8Array | undefined },
-): AsyncGenerator<Uint8Array> {
-  const { rowBytes } = sizeOf(tensor);
-  const step = blockRows(rowBytes);
-  const most = isCollected ? collectedBlocks * step : step;
-  for (let first = rows.first; first < rows.last; first += most) {
-    const last = Math.min(rows.last, first + most);
-    const isEnd = end !== undefined && last === rows.last;
-    const bytes = isEnd ? end : await collectRows(crew, tensor, { first, last }, by);
-    for (let at = 0; at < bytes.length; at += step * rowBytes) {
-      yield bytes.subarray(at, at + step * rowBytes);
+/** Cuts a slice into the windows that are read or collected at a time. */
+function windowsIn({ tensor, rows }: Slice, { isCollected }: Planned): readonly Slice[] {
+  const most = blockRows(sizeOf(tensor).rowBytes) * (isCollected ? collectedBlocks : 1);
+  return Array.from({ length: Math.ceil((rows.last - rows.first) / most) }, (_, i) => {
+    const first = rows.first + i * most;
+    return { tensor, rows: { first, last: Math.min(rows.last, first + most) } };
+  });
+}
+
+/**
+ * Yields the windows of this host's collected parts, in order. Every host must run it to its end. In each turn all
+ * writers get a window before any of them writes, so that they hash and write at the same time.
+ */
+async function* collectWindows(crew: Crew, parts: readonly Planned[]): AsyncGenerator<Uint8Array> {
+  const queues = new Map<number, readonly Slice[]>();
+  for (const part of parts.filter(({ isCollected }) => isCollected)) {
+    const windows = part.slices.flatMap((slice) => windowsIn(slice, part));
+    queues.set(part.by, [...(queues.get(part.by) ?? []), ...windows]);
+  }
+  const turns = Math.max(0, ...[...queues.values()].map(({ length }) => length));
+  for (let turn = 0; turn < turns; turn++) {
+    let own: Uint8Array | undefined;
+    for (const [host, { [turn]: window }] of queues) {
+      const bytes = window && (await collectRows(crew, window.tensor, window.rows, host));
+      if (host === crew.rank) own = bytes;
+    }
+    if (own !== undefined) yield own;
+  }
+}
+
+/** Where a host gets the rows of its parts, besides its own memory. */
+type Sources = {
+  readonly ends: ReadonlyMap<Slice, Uint8Array>;
+  readonly collected: AsyncGenerator<Uint8Array>;
+};
+
+/** The blocks of a part, on the host that writes it. */
+async function* blocksOf(crew: Crew, part: Planned, { ends, collected }: Sources) {
+  const here = { ...crew, talk: alone };
+  for (const slice of part.slices) {
+    const { rowBytes } = sizeOf(slice.tensor);
+    const blockBytes = blockRows(rowBytes) * rowBytes;
+    for (const { tensor, rows } of windowsIn(slice, part)) {
+      const end = rows.last === slice.rows.last ? ends.get(slice) : undefined;
+      const bytes = part.isCollected
+        ? ((await collected.next()).value as Uint8Array)
+        : (end ?? (await collectRows(here, tensor, rows, crew.rank)));
+      for (let at = 0; at < bytes.length; at += blockBytes) {
+        yield bytes.subarray(at, at + blockBytes);
+      }
     }
   }
 }
@@ -132,37 +180,28 @@ function headOf(slices: readonly Slice[]): Uint8Array {
   return headerOf(tensors, { [placesKey]: JSON.stringify(Object.fromEntries(places)) });
 }
 
-/** Writes a part on the host `part.by`. Other hosts only send their rows. */
 async function writePart(
-  crew: Crew,
-  part: Planned,
-  {
-    ends,
-    place,
-  }: { readonly ends: ReadonlyMap<Slice, Uint8Array>; readonly place: WeightsPlace | undefined },
-): Promise<Part | undefined> {
-  const file = crew.rank === part.by ? await place!.open() : undefined;
+  place: WeightsPlace,
+  { slices }: Planned,
+  blocks: AsyncIterable<Uint8Array>,
+): Promise<Part> {
+  const file = await place.open();
   const hashes: Uint8Array[] = [];
   let bytes = 0;
   const write = async (piece: Uint8Array) => {
     hashes.push(hashOf(piece));
     bytes += piece.length;
-    await file?.write(piece);
+    await file.write(piece);
   };
   try {
-    await write(headOf(part.slices));
-    for (const slice of part.slices) {
-      const own = part.isCollected ? crew : { ...crew, talk: alone };
-      const blocks = blocksOf(own, slice, { ...part, end: ends.get(slice) });
-      for await (const block of blocks) await write(block);
-    }
-    if (file === undefined) return undefined;
+    await write(headOf(slices));
+    for await (const block of blocks) await write(block);
     const sha256 = Buffer.concat(hashes);
     const name = arrivingName(hashOf(sha256).toString('hex'));
     await file.finish(name);
     return { file: name, bytes, sha256: sha256.toString('base64') };
   } finally {
-    await file?.discard();
+    await file.discard();
   }
 }
 
@@ -209,14 +248,15 @@ export async function writeParts(
   const members = await talk.exchange<Member>({ own, writes: place !== undefined });
   const planned = planParts(tensors, members);
   const ends = await collectEnds(crew, tensors, { members, parts: planned });
+  const collected = collectWindows(crew, planned);
   const written: (readonly [number, Part])[] = [];
-  // First all hosts write their own rows at the same time; then the rows of hosts that cannot write are collected.
+  // Parts of own rows come first: for these no host waits for another.
   const order = [...planned.entries()].sort(([, a], [, b]) => +a.isCollected - +b.isCollected);
-  for (const [i, part] of order) {
-    if (!part.isCollected && part.by !== rank) continue;
-    const done = await writePart(crew, part, { ends, place });
-    if (done !== undefined) written.push([i, done]);
+  for (const [i, part] of order.filter(([, { by }]) => by === rank)) {
+    written.push([i, await writePart(place!, part, blocksOf(crew, part, { ends, collected }))]);
   }
+  // Sends the rows that other hosts still need.
+  await collected.next();
   const all = new Map((await talk.exchange(written)).flat());
   const parts = planned.map((_, i) => all.get(i)!);
   const names = planned.map(({ slices }) => slices.map(({ tensor }) => tensor.name));
