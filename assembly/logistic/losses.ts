@@ -137,7 +137,8 @@ export function losses_evaluate(
     }
     add(sums + 24, bend);
     const to = u < 0 ? g + apart : g;
-    addRow(n, columns, values, d, scale, u, to);
+    // With a margin loss most rows have no slope.
+    if (u != 0) addRow(n, columns, values, d, scale, u, to);
     add(to + last, u);
   }
 }

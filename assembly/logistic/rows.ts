@@ -141,14 +141,13 @@ export function logistic_product(
   const last = <usize>d << 3;
   const offset = load<f64>(v + last);
   let sum: f64 = 0;
-  for (let i = 0; i < count; i++) {
+  for (let i = 0; i < count; i++, directory += 16, h += 8) {
+    if (load<f64>(h) == 0) continue;
     const n = pairsOf(storage, directory, d, scale, work);
     const columns = columnsOf(storage, directory, work), values = valuesOf(storage, directory, d, work);
     const a = load<f64>(h) * (dotRow(n, columns, values, d, scale, v) + offset);
     addRow(n, columns, values, d, scale, a, out);
     sum += a;
-    directory += 16;
-    h += 8;
   }
   store<f64>(out + last, load<f64>(out + last) + sum);
 }
@@ -159,7 +158,8 @@ export function logistic_diagonal(
 ): void {
   const last = <usize>d << 3;
   let sum: f64 = 0;
-  for (let i = 0; i < count; i++) {
+  for (let i = 0; i < count; i++, directory += 16, h += 8) {
+    if (load<f64>(h) == 0) continue;
     const n = pairsOf(storage, directory, d, scale, work);
     let columns = columnsOf(storage, directory, work), values = valuesOf(storage, directory, d, work);
     const weight = load<f64>(h);
@@ -180,8 +180,6 @@ export function logistic_diagonal(
         values += 4;
       }
     }
-    directory += 16;
-    h += 8;
   }
   store<f64>(out + last, load<f64>(out + last) + sum);
 }
