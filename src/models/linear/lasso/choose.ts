@@ -62,7 +62,7 @@ export function createChooser(kind: ScheduleKind, columns: number, seed: number)
     const { i32, f64 } = lane.arena;
     const free = (variable: number) =>
       (i32[lane.at('slotOf') / 4 + variable] ?? 0) < 0 &&
-      (f64[lane.at('omega') / 8 + variable] ?? 0) > 0;
+      (f64[lane.at('penaltyFactors') / 8 + variable] ?? 0) > 0;
     const picked = new Set<number>();
     // A pass over all variables finds every variable without a slot.
     for (let tried = 0; picked.size < want && tried < columns;) {
@@ -82,7 +82,7 @@ export function createChooser(kind: ScheduleKind, columns: number, seed: number)
     support(lane, most) {
       const { arena, kernels, shape } = lane;
       const list = lane.at('violators');
-      const count = kernels.lasso_support(shape.columns, lane.at('u'), list);
+      const count = kernels.lasso_support(shape.columns, lane.at('coefficients'), list);
       const all = arena.i32.slice(list / 4, list / 4 + count);
       if (count <= most) return all;
       const from = turn % count;

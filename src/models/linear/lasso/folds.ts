@@ -56,8 +56,8 @@ function privateLane(lane: Lane, vectors: OwnVectors): Lane {
   const own = {
     ...lane,
     shape: alone,
-    at(name: LaneName | 'y') {
-      if (name === 'y') return lane.at('y');
+    at(name: LaneName | 'labels') {
+      if (name === 'labels') return lane.at('labels');
       const at = vectors.get(name) ?? arena.allocate(Math.max(16, sizes[name]));
       vectors.set(name, at);
       return at;

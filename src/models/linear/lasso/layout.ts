@@ -34,19 +34,24 @@ export type LassoOptions = Lambdas & {
 
 /** Bytes of one partition's sums. */
 export const sumsLine = 64;
-/** f64 cells of a line of sums. */
+/** f64 cells of a line of sums. v: residuals, z: masked residuals, y: labels. */
 export const cell = {
+  /** Σ z, Σ z v and Σ z y. */
   residual: 0,
   squares: 1,
   withLabels: 2,
+  /** Weighted Σ v² of the held-out rows. */
   held: 3,
+  /** Σ mask y, Σ mask y² and Σ mask. */
   labels: 4,
   labelSquares: 5,
   kept: 6,
 } as const;
-/** f64 cells of one λ's facts. */
-export const factCells = 8;
+
+/** f64 cells of one λ's facts. `error`, `spread`: the mean squared error of the folds, and its standard error. */
 export const fact = { lambda: 0, objective: 1, gap: 2, nonzeros: 3, error: 4, spread: 5 } as const;
+export const factCells = 8;
+
 /** f64 cells of `results` before the facts of each λ. */
 export const result = {
   intercept: 0,
@@ -60,19 +65,29 @@ export const result = {
   foldGap: 7,
 } as const;
 export const resultCells = 8;
+
 /** Largest number of λ values. With folds, a path whose last value is the best one is continued to twice its length. */
 export const lambdasMax = ({ folds, path }: Pick<LassoOptions, 'folds' | 'path'>) =>
   Math.max(1, folds > 0 ? 2 * path : path);
 export const resultsBytes = (options: Pick<LassoOptions, 'folds' | 'path'>): number =>
   (resultCells + lambdasMax(options) * factCells) * 8;
+
+/** A view of one λ's results, indexed by `fact`. `results`: address of the buffer. */
+export function factsOf({ arena }: Pick<Lane, 'arena'>, results: number, index: number) {
+  const first = results / 8 + resultCells + index * factCells;
+  return arena.f64.subarray(first, first + factCells);
+}
+
 /** Bytes of the results of one fold at one λ. */
 export const foldLine = 24;
 
+/** The sizes that the memory of a lane follows from. */
 export type Shape = {
   readonly rows: number;
   readonly columns: number;
   readonly partitions: number;
   readonly hosts: number;
+  /** Capacity of the working set: each of its variables has a slot. */
   readonly slots: number;
   /** For columns in a file: number of partitions that a host has in memory at once. 0: all columns are in memory. */
   readonly openers: number;
@@ -81,7 +96,7 @@ export type Shape = {
 };
 
 /** Maximum slots per row of data. Without an L2 penalty, the solution has at most as many nonzeros as rows. */
-const slotsARow = 4;
+const slotsPerRow = 4;
 const slotsLeast = 512;
 
 /** Maximum bytes of packed columns for spilled data. */
@@ -110,7 +125,7 @@ export function shapeOf(setup: Setup<LassoOptions>): Shape {
   const data = setup.data as Samples;
   const { rows, columns } = data;
   const { alpha, folds, slots: most } = setup.options;
-  const useful = alpha === 1 ? Math.max(slotsLeast, slotsARow * rows) : most;
+  const useful = alpha === 1 ? Math.max(slotsLeast, slotsPerRow * rows) : most;
   const slots = align(Math.min(columns, most, useful), 4);
   const openers = data.spill === undefined ? 0 : openersOf(data, setup);
   const { partitions, hosts } = setup;
@@ -122,56 +137,116 @@ export function shapeOf(setup: Setup<LassoOptions>): Shape {
 export const pointPairs = 5;
 export const pointsMost = 1 << 18;
 
-/** Bytes of each vector of a lane, by name. `program.ts` adds the columns and the labels. */
+export function gramPartBytes({ slots }: Shape): number {
+  return slots * Math.min(slots, gramNewMax) * 4;
+}
+
+/** Bytes of a vector of f64 over the rows. Each partition is padded by four rows. */
+const rowVectorBytes = ({ rows, partitions }: Shape) => (rows + 4 * partitions) * 8;
+
+/** Offset of partition p in a vector over the rows, in bytes. */
+export function rowOffset({ shape }: Pick<Lane, 'shape'>, partition: number): number {
+  const { first } = partitionRows(shape.rows, shape.partitions, partition);
+  return (first + 4 * partition) * 8;
+}
+
+/**
+ * Bytes of each vector of a lane, in the order of their allocation. The letters are the symbols of the formulas in
+ * assembly/linear/lasso.ts.
+ */
 export function laneSizes(shape: Shape) {
-  const { rows, columns, partitions, hosts, slots, openers } = shape;
-  const perRow = (rows + 4 * partitions) * 8;
+  const { columns, partitions, hosts, slots, openers } = shape;
+  const perRow = rowVectorBytes(shape);
   const perColumn = columns * 8;
   const perSlot = slots * 8;
   return {
+    // By partition: the addresses of its columns, and of its part of `mask`.
     places: partitions * placesBytes,
     masks: partitions * 4,
+
+    // By row: its weight, which is 0 if it is held out; v; z = mask · v.
     mask: perRow,
-    v: perRow,
-    z: perRow,
+    residuals: perRow,
+    maskedResiduals: perRow,
+
+    // By partition: its sums (`cell`), and its partial sum for each column.
     sums: partitions * sumsLine,
     parts: partitions * perColumn,
+
+    // By column: m; t; ω; c = x̃'r/n; u = β/t; its slot, or −1.
     means: perColumn,
     scales: perColumn,
-    omega: perColumn,
-    c: perColumn,
-    u: perColumn,
+    penaltyFactors: perColumn,
+    correlations: perColumn,
+    coefficients: perColumn,
     slotOf: columns * 4,
+
+    // Lists of variables. `priorities` has a value for each of `violators`, and `changes` for each of `changed`.
     survivors: columns * 4,
     violators: columns * 4,
     priorities: perColumn,
     changed: columns * 4,
     changes: perColumn,
-    scan: 64,
+
+    // A few f64 results of the last kernel.
+    scalars: 64,
+
+    // By slot of the working set: its variable, and its terms in a block's subproblem.
     slotList: slots * 4,
     slotMeans: perSlot,
     slotScales: perSlot,
     slotL1: perSlot,
     slotUnits: perSlot,
     slotL2: perSlot,
-    slotG: perSlot + 64,
-    slotU: perSlot + 64,
-    firsts: partitions * 4,
-    mix: pointPairs * (pointPairs + 1) * 8,
+    slotGradient: perSlot + 64,
+    slotCoefficients: perSlot + 64,
+
+    // Sweeps: each partition's first row, each column's start in `packed`, and the iterates to extrapolate from.
+    sweepFirstRows: partitions * 4,
+    pointWork: pointPairs * (pointPairs + 1) * 8,
     sweepStarts: columns * 4 + 4,
     points: (pointPairs + 1) * Math.min(columns, pointsMost) * 8,
+
+    // The Gram matrix of the slots, and each host's part of its new columns.
     gramParts: hosts * gramPartBytes(shape),
     gram: slots * slots * 4,
+
+    // Like `places`, for the partitions of a file that are in memory.
     opened: openers * placesBytes,
+    // The columns that sweeps go over.
     packed: shape.packed,
+    // Sums of the Gram matrix over the turns in which a file is read.
     gramSums: openers === 0 ? 0 : gramSumsBytes(slots, Math.min(slots, gramNewMax)),
+    // Work space of `solveBlock`.
     block: blockBytes(slots),
   };
 }
 export type LaneName = keyof ReturnType<typeof laneSizes>;
 
-export function gramPartBytes({ slots }: Shape): number {
-  return slots * Math.min(slots, gramNewMax) * 4;
+/** Checkpoints store these vectors under their symbols, so their buffers must keep these names. */
+const storedNames: Readonly<Record<string, string>> = {
+  coefficients: 'u',
+  correlations: 'c',
+  residuals: 'v',
+};
+
+/** Name of the program's buffer that holds a vector of the lane. */
+export const bufferName = (vector: string): string => storedNames[vector] ?? vector;
+
+/** The program's buffers: the lane of the whole data, the labels, which all lanes share, and the results. */
+export function lassoBuffers(setup: Setup<LassoOptions>): readonly BufferSpec[] {
+  const shape = shapeOf(setup);
+  // Most solves need no sweeps: for columns in memory, the first sweep allocates the packed ones.
+  const sizes = Object.entries(laneSizes({ ...shape, packed: shape.openers && shape.packed }));
+  const { folds } = setup.options;
+  const lambdas = lambdasMax(setup.options);
+  return [
+    ...sizes.map(([name, bytes]) => ({ name: bufferName(name), bytes: Math.max(16, bytes) })),
+    { name: 'labels', bytes: rowVectorBytes(shape) },
+    { name: 'foldErrors', bytes: Math.max(16, folds * lambdas * foldLine) },
+    { name: 'results', bytes: resultsBytes(setup.options) },
+    { name: 'out', bytes: (shape.columns + 4) * 4 },
+  ];
 }
 
 /** Tools and memory of a solve: the arena, the kernels, and the addresses of its vectors. */
@@ -183,24 +258,18 @@ export type Lane = Pick<Context<LassoOptions>, 'arena' | 'kernels' | 'scratch' |
   /** True if rows are weighted: by the user's weights, or by 0 for held-out rows in cross-validation. */
   readonly masked: boolean;
   readonly seed: number;
-  at(name: LaneName | 'y'): number;
+  at(name: LaneName | 'labels'): number;
   poll(): void;
   /** True if the run was asked to end early. A worker that solves a fold alone cannot know that. */
   ending(): boolean;
   share(name: LaneName, from: number, bytes: number): void;
 };
 
-/** A view of one λ's results, indexed by `fact`. `results`: address of the buffer. */
-export function factsOf({ arena }: Pick<Lane, 'arena'>, results: number, index: number) {
-  const first = results / 8 + resultCells + index * factCells;
-  return arena.f64.subarray(first, first + factCells);
-}
-
 /** The per-column vectors, under their argument names in the kernels. */
 export const columnVectors = ({ at }: Lane) => ({
-  c: at('c'),
-  u: at('u'),
-  omega: at('omega'),
+  c: at('correlations'),
+  u: at('coefficients'),
+  omega: at('penaltyFactors'),
   means: at('means'),
   t: at('scales'),
   slotOf: at('slotOf'),
@@ -212,28 +281,6 @@ export const listOf = ({ at, shape }: Lane, survivors: Survivors) =>
   survivors === 'all'
     ? { count: shape.columns, list: 0 }
     : { count: survivors, list: at('survivors') };
-
-/** Offset of partition p in a vector over the rows, in bytes. */
-export function rowOffset({ shape }: Pick<Lane, 'shape'>, partition: number): number {
-  const { first } = partitionRows(shape.rows, shape.partitions, partition);
-  return (first + 4 * partition) * 8;
-}
-
-export function lassoBuffers(setup: Setup<LassoOptions>): readonly BufferSpec[] {
-  const shape = shapeOf(setup);
-  // Most solves need no sweeps: for columns in memory, the first sweep allocates the packed ones.
-  const sizes = Object.entries(laneSizes({ ...shape, packed: shape.openers && shape.packed }));
-  const { rows, columns } = setup.data as Samples;
-  const { folds } = setup.options;
-  const lambdas = lambdasMax(setup.options);
-  return [
-    ...sizes.map(([name, bytes]) => ({ name, bytes: Math.max(16, bytes) })),
-    { name: 'y', bytes: (rows + 4 * setup.partitions) * 8 },
-    { name: 'foldErrors', bytes: Math.max(16, folds * lambdas * foldLine) },
-    { name: 'results', bytes: resultsBytes(setup.options) },
-    { name: 'out', bytes: (columns + 4) * 4 },
-  ];
-}
 
 /** The columns of a partition, read from its line in the `places` table. */
 export function columnsAt(lane: Lane, partition: number): Columns {

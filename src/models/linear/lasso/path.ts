@@ -8,6 +8,7 @@ import { call } from '../../call.ts';
 import { lambdasOf } from '../shared/lambdas.ts';
 import { bestLambdas, foldPath, scoreFolds } from './folds.ts';
 import {
+  bufferName,
   columnVectors,
   fact,
   factsOf,
@@ -105,7 +106,7 @@ function* beginAt(solver: Solver, weights: number): Phases<void> {
   for (let j = 0; j < lane.shape.columns; j++) {
     const beta = f32[weights / 4 + j]!;
     // The coefficient of a constant column stays 0.
-    if (beta === 0 || f64[lane.at('omega') / 8 + j] === 0) continue;
+    if (beta === 0 || f64[lane.at('penaltyFactors') / 8 + j] === 0) continue;
     i32[list / 4 + count] = j;
     f64[next / 8 + count] = beta / f64[lane.at('scales') / 8 + j]!;
     count += 1;
@@ -202,18 +203,22 @@ function* gather(): Phases<void> {
   yield { kind: 'gather' };
 }
 
+const keptVectors = [
+  'coefficients',
+  'correlations',
+  'residuals',
+  'sums',
+  'slotOf',
+  'slotList',
+  'slotMeans',
+  'slotScales',
+] as const;
+
 /** State that the next λ needs. */
 function keptParts({ shape, options }: Lane, { used }: Standing): Parts {
-  const { u, c, v, sums, slotOf, slotList, slotMeans, slotScales } = laneSizes(shape);
+  const sizes = laneSizes(shape);
   return {
-    u,
-    c,
-    v,
-    sums,
-    slotOf,
-    slotList,
-    slotMeans,
-    slotScales,
+    ...Object.fromEntries(keptVectors.map((name) => [bufferName(name), sizes[name]])),
     gram: used * shape.slots * 4,
     results: resultsBytes(options),
     out: shape.columns * 4,

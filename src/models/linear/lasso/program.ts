@@ -17,7 +17,7 @@ import type { Stepping } from '../../phases.ts';
 import { gramScratchBytes } from '../shared/gram.ts';
 import { openFiled, type Filed } from './filed.ts';
 import { solveFolds, type OwnVectors } from './folds.ts';
-import { lassoBuffers, shapeOf, type Lane, type LassoOptions } from './layout.ts';
+import { bufferName, lassoBuffers, shapeOf, type Lane, type LassoOptions } from './layout.ts';
 import { solveAll, type Job } from './path.ts';
 import type { Phases } from './solver.ts';
 import { perform, shareOut, wholeOwn, type LassoWork } from './work.ts';
@@ -42,10 +42,10 @@ function openLane(ctx: Push | Schedule, masked: boolean, filed?: Filed): Lane {
     shape: shapeOf(ctx),
     data,
     filed,
-    at: (name) => ctx.buffer(name),
+    at: (name) => ctx.buffer(bufferName(name)),
     poll: () => ctx.poll(),
     ending: () => 'ending' in ctx && ctx.ending,
-    share: (name, from, bytes) => ctx.share(name, from, bytes),
+    share: (name, from, bytes) => ctx.share(bufferName(name), from, bytes),
   };
 }
 

@@ -94,10 +94,10 @@ export function* startSolver(
   } else clear(lane.at('means'));
   lane.share('means', 0, bytes);
   yield { kind: 'squares' };
-  const [means, t, omega] = [lane.at('means'), lane.at('scales'), lane.at('omega')];
+  const [means, t, omega] = [lane.at('means'), lane.at('scales'), lane.at('penaltyFactors')];
   kernels.parts_mean(columns, partitions, bytes, n, lane.at('parts'), t);
   const varying = kernels.lasso_scales(columns, options.standardize ? 1 : 0, means, t, omega);
-  clear(lane.at('u'));
+  clear(lane.at('coefficients'));
   arena.i32.fill(-1, lane.at('slotOf') / 4, lane.at('slotOf') / 4 + columns);
   const solver: Solver = {
     lane,
@@ -148,12 +148,12 @@ type Certificate = {
 /** The objective and its gap at the last gradient, over the listed variables. */
 function certify(solver: Solver, { l1, l2 }: Penalty, survivors: Survivors): Certificate {
   const { lane, n } = solver;
-  const scan = lane.at('scan');
+  const out = lane.at('scalars');
   const vectors = columnVectors(lane);
-  call(lane, 'lasso_scan', { ...vectors, ...listOf(lane, survivors), l1, l2, out: scan });
+  call(lane, 'lasso_scan', { ...vectors, ...listOf(lane, survivors), l1, l2, out });
   const [most = 0, ones = 0, squares = 0, over = 0, nonzeros = 0] = lane.arena.f64.subarray(
-    scan / 8,
-    scan / 8 + 5,
+    out / 8,
+    out / 8 + 5,
   );
   // With an intercept, residuals add up to 0 except for rounding errors, which are removed here.
   const off = sumCell(lane, cell.residual);
@@ -170,7 +170,7 @@ function certify(solver: Solver, { l1, l2 }: Penalty, survivors: Survivors): Cer
 /** The largest |c|/ω at β = 0. If λ₁ is at least this number, all variables are 0 at the optimum. */
 export function largestSlope(solver: Solver): number {
   const { lane } = solver;
-  const out = lane.at('scan');
+  const out = lane.at('scalars');
   call(lane, 'lasso_scan', { ...columnVectors(lane), ...listOf(lane, 'all'), l1: 0, l2: 0, out });
   return lane.arena.f64[out / 8] ?? 0;
 }
@@ -237,7 +237,11 @@ function block(
   const { kernels, shape } = lane;
   const list = lane.at('slotList');
   const [slotL1, slotL2] = [lane.at('slotL1'), lane.at('slotL2')];
-  const [g, u, units] = [lane.at('slotG'), lane.at('slotU'), lane.at('slotUnits')];
+  const [g, u, units] = [
+    lane.at('slotGradient'),
+    lane.at('slotCoefficients'),
+    lane.at('slotUnits'),
+  ];
   call(lane, 'lasso_block', {
     ...columnVectors(lane),
     count: used,
@@ -272,11 +276,11 @@ export function takeChanges(
     next,
     outList: lane.at('changed'),
     outValues: lane.at('changes'),
-    sums: lane.at('scan'),
+    sums: lane.at('scalars'),
   });
   lane.share('changed', 0, changes * 4);
   lane.share('changes', 0, changes * 8);
-  return { changes, shift: lane.arena.f64[lane.at('scan') / 8] ?? 0 };
+  return { changes, shift: lane.arena.f64[lane.at('scalars') / 8] ?? 0 };
 }
 
 /** Undoes the last step. With almost equal columns, f32 second moments can give a wrong direction. */
@@ -289,7 +293,8 @@ function revert(solver: Solver, changes: number): number {
     const at = lane.at('changes') / 8 + k;
     const beta = f64[at] ?? 0;
     f64[at] = -beta;
-    f64[lane.at('u') / 8 + variable]! += beta / (f64[lane.at('scales') / 8 + variable] ?? 1);
+    f64[lane.at('coefficients') / 8 + variable]! +=
+      beta / (f64[lane.at('scales') / 8 + variable] ?? 1);
     shift += beta * (f64[lane.at('means') / 8 + variable] ?? 0);
   }
   lane.share('changes', 0, changes * 8);
@@ -299,7 +304,7 @@ function revert(solver: Solver, changes: number): number {
 /** Called after every step that has lowered the objective. */
 type Tell = (now: Pick<Solved, 'passes' | 'objective' | 'gap' | 'nonzeros'>) => void;
 
-/** Solves for one λ, from the previous solution. Before and after, `c` has the gradient of all variables. */
+/** Solves for one λ, from the previous solution. Before and after, `correlations` is up to date for all variables. */
 export function* solveAt(
   solver: Solver,
   lambda: number,

@@ -82,7 +82,7 @@ function packFiled(lane: Lane, count: number, list: number): void {
 function pack(lane: Lane, count: number, list: number): void {
   const { arena, kernels, shape } = lane;
   if (shape.openers > 0) return packFiled(lane, count, list);
-  const [firsts, starts] = [lane.at('firsts'), lane.at('sweepStarts')];
+  const [firsts, starts] = [lane.at('sweepFirstRows'), lane.at('sweepStarts')];
   for (let p = 0; p < shape.partitions; p++) arena.i32[firsts / 4 + p] = rowOffset(lane, p) / 8;
   const places = lane.at('places');
   kernels.sweep_pack(count, list, shape.partitions, places, firsts, starts, lane.at('packed'));
@@ -91,14 +91,24 @@ function pack(lane: Lane, count: number, list: number): void {
 export function sweepColumns(lane: Lane, task: SweepTask): Swept {
   const { arena, kernels } = lane;
   const { l1, l2, n } = task;
-  const [list, u, shift] = [lane.at('violators'), lane.at('u'), lane.at('scan')];
+  const [list, u, shift] = [lane.at('violators'), lane.at('coefficients'), lane.at('scalars')];
   const count = listActive(lane, task, list);
   pack(lane, count, list);
   arena.f64[shift / 8] = 0;
-  const columns = [count, list, lane.at('sweepStarts'), lane.at('packed')] as const;
-  const rows = [lane.at('v'), lane.masked ? lane.at('mask') : 0] as const;
-  const vectors = [lane.at('means'), lane.at('scales'), lane.at('omega'), u, shift] as const;
-  const sum = sumCell(lane, cell.residual);
+  const sweepArguments = {
+    ...columnVectors(lane),
+    count,
+    list,
+    starts: lane.at('sweepStarts'),
+    entries: lane.at('packed'),
+    l1,
+    l2,
+    n,
+    residualSum: sumCell(lane, cell.residual),
+    v: lane.at('residuals'),
+    w: lane.masked ? lane.at('mask') : 0,
+    shift,
+  };
   const kept = count <= pointsMost;
   const point = (k: number) => lane.at('points') + k * count * 8;
   let fallen = 0;
@@ -106,11 +116,12 @@ export function sweepColumns(lane: Lane, task: SweepTask): Swept {
     lane.poll();
     const k = sweep - (sweepsMost - pointPairs);
     if (k === 0 && kept) kernels.f64_gather(count, list, u, point(0));
-    fallen += kernels.lasso_sweep(...columns, l1, l2, n, sum, ...rows, ...vectors);
+    fallen += call(lane, 'lasso_sweep', sweepArguments);
     if (k >= 0 && kept) kernels.f64_gather(count, list, u, point(k + 1));
   }
   const next = lane.at('priorities');
-  const known = kept && kernels.points_extrapolate(count, point(0), next, lane.at('mix')) === 1;
+  const known =
+    kept && kernels.points_extrapolate(count, point(0), next, lane.at('pointWork')) === 1;
   const moved = arena.f64[shift / 8] ?? 0;
   const updates = sweepsMost * count;
   return { count: known ? count : 0, list, next, shift: moved, fallen, updates };

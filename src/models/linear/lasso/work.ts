@@ -14,6 +14,7 @@ import {
   writeFiled,
   writePlaces,
 } from '../shared/gram.ts';
+import { call } from '../../call.ts';
 import { assert } from '../../../base/assert.ts';
 import { leasedChunks, writePartition } from './filed.ts';
 import { openRows, partitionRows, weightsAt } from '../../rows.ts';
@@ -25,18 +26,19 @@ import {
   slotsOf,
   sumsLine,
   type Lane,
+  type LaneName,
   type Survivors,
 } from './layout.ts';
 
 /** Steps that all workers carry out together. */
 export type LassoPhase =
-  /** Sets v to y, masks the rows of `fold` (−1: none), and sums labels and columns. `open`: builds columns first. */
+  /** Sets the residuals to the labels, masks the rows of `fold` (−1: none), and sums labels and columns. `open`: builds columns first. */
   | { readonly kind: 'start'; readonly fold: number; readonly open: boolean }
   /** Writes the columns into a file. */
   | { readonly kind: 'write' }
   /** Computes Σ (x − mean)² of every column. */
   | { readonly kind: 'squares' }
-  /** Computes v += Σ changes · x + shift, then x'z of the survivors or of all columns. */
+  /** Adds Σ changes · x + shift to the residuals, then multiplies them with the survivors or with all columns. */
   | {
       readonly kind: 'gradient';
       readonly changes: number;
@@ -108,7 +110,7 @@ export function perform(lane: Lane, phase: LassoPhase, own: Own): void {
         compactColumns(lane, compactPlace(lane, p), { ...phase, slots: slotsOf(lane) });
         break;
       case 'gather':
-        lane.share('v', rowOffset(lane, p), columnsAt(lane, p).length * 8);
+        lane.share('residuals', rowOffset(lane, p), columnsAt(lane, p).length * 8);
         break;
     }
   }
@@ -126,7 +128,7 @@ function writeColumns(lane: Lane, { host, index }: Own): void {
   for (let p = host.first + index; p < host.last; p += shape.openers) {
     const { columns, unit } = writePartition({ ...lane, ...shape }, data, filed, p);
     writeFiled(arena, columns, unit, lane.at('places') + p * placesBytes);
-    const y = lane.at('y') + rowOffset(lane, p);
+    const y = lane.at('labels') + rowOffset(lane, p);
     arena.f64.fill(0, y / 8, y / 8 + columns.length);
     for (const [count, first, at] of leasedChunks(
       lane,
@@ -160,7 +162,7 @@ function openPartition(lane: Lane, p: number): void {
   const columns = openColumns(lane, data, range);
   writePlaces(arena, columns, lane.at('places') + p * placesBytes);
   const rows = openRows(lane, data, range);
-  const y = lane.at('y') + rowOffset(lane, p);
+  const y = lane.at('labels') + rowOffset(lane, p);
   arena.f64.fill(0, y / 8, y / 8 + columns.length);
   kernels.targets_widen(rows.count, rows.at, y);
 }
@@ -169,9 +171,9 @@ function maskAt(lane: Lane, p: number): number {
   return lane.masked ? lane.at('mask') + rowOffset(lane, p) : 0;
 }
 
-/** Address of the vector that columns are multiplied with: v itself if no row is masked. */
+/** Address of the vector that columns are multiplied with: the residuals themselves if no row is masked. */
 function usedAt(lane: Lane, p: number): number {
-  return lane.at(lane.masked ? 'z' : 'v') + rowOffset(lane, p);
+  return lane.at(lane.masked ? 'maskedResiduals' : 'residuals') + rowOffset(lane, p);
 }
 
 function startPartition(lane: Lane, p: number, fold: number): void {
@@ -179,12 +181,13 @@ function startPartition(lane: Lane, p: number, fold: number): void {
   const { first, last } = partitionRows(shape.rows, shape.partitions, p);
   const columns = columnsAt(lane, p);
   const offset = rowOffset(lane, p);
-  const vector = (name: 'v' | 'z' | 'mask' | 'y') => lane.at(name) + offset;
-  arena.copy(vector('v'), vector('y'), columns.length * 8);
+  const vector = (name: LaneName | 'labels') => lane.at(name) + offset;
+  arena.copy(vector('residuals'), vector('labels'), columns.length * 8);
   const sums = lane.at('sums') + p * sumsLine;
   let kept = columns.rows;
   if (lane.masked) {
-    arena.f64.fill(0, vector('z') / 8, vector('z') / 8 + columns.length);
+    const masked = vector('maskedResiduals');
+    arena.f64.fill(0, masked / 8, masked / 8 + columns.length);
     const { folds } = options;
     const mask = vector('mask');
     if (fold < 0) arena.f64.fill(1, mask / 8, mask / 8 + last - first);
@@ -205,11 +208,16 @@ function startPartition(lane: Lane, p: number, fold: number): void {
 function finish(lane: Lane, p: number, shift: number): void {
   const { first, last } = partitionRows(lane.shape.rows, lane.shape.partitions, p);
   const offset = rowOffset(lane, p);
-  const [y, v] = [lane.at('y') + offset, lane.at('v') + offset];
-  const sums = lane.at('sums') + p * sumsLine;
-  const mask = maskAt(lane, p);
-  const weights = weightsAt(lane.data, first);
-  lane.kernels.residual_finish(last - first, shift, mask, weights, y, v, usedAt(lane, p), sums);
+  call(lane, 'residual_finish', {
+    rows: last - first,
+    shift,
+    mask: maskAt(lane, p),
+    weights: weightsAt(lane.data, first),
+    y: lane.at('labels') + offset,
+    v: lane.at('residuals') + offset,
+    z: usedAt(lane, p),
+    sums: lane.at('sums') + p * sumsLine,
+  });
 }
 
 function measureSquares(lane: Lane, p: number): void {
@@ -234,7 +242,7 @@ function measureGradient(
   const columns = columnsAt(lane, p);
   if (changes > 0) {
     const list = { at: lane.at('changed'), count: changes };
-    const v = lane.at('v') + rowOffset(lane, p);
+    const v = lane.at('residuals') + rowOffset(lane, p);
     addColumns(lane, columns, { list, a: lane.at('changes'), v });
   }
   finish(lane, p, shift);

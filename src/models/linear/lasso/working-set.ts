@@ -90,7 +90,7 @@ function keepSupport({ lane, ...solver }: Solver): number {
   let count = 0;
   for (let slot = 0; slot < solver.used; slot++) {
     const variable = i32[list + slot] ?? 0;
-    const zero = f64[lane.at('u') / 8 + variable] === 0;
+    const zero = f64[lane.at('coefficients') / 8 + variable] === 0;
     i32[lane.at('slotOf') / 4 + variable] = zero ? -1 : count;
     if (zero) continue;
     // Slots only move to the front, so each entry is read before it is overwritten.
