@@ -8,7 +8,9 @@ const folder = join(root, 'assembly');
 const isReader = (source) => source.startsWith('parse/') && source !== 'parse/images';
 /** Models name the arguments of long calls: of solvers, and of other kernels with many arguments. */
 const isNamed = (source, count) =>
-  /^(margin\/|logistic\/(ascent|rows)|linear\/(lasso|sweep)|models\/softmax-dual)/.test(source) ||
+  /^(margin\/|logistic\/(ascent|rows)|linear\/(lasso|sweep)|models\/softmax-(dual|coordinates))/.test(
+    source,
+  ) ||
   (/^(linear|logistic|models|trees|lda|medlda)\//.test(source) && count >= 9);
 
 /** Name and arguments of each exported function of a source. */

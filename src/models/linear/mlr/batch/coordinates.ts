@@ -3,6 +3,7 @@
 // decorrelated. This is a change of variables: data and objective stay the same.
 import type { Samples } from '../../../../data/dataset.ts';
 import type { Parts } from '../../../../program/passes.ts';
+import { call } from '../../../call.ts';
 import {
   batchShape,
   correlatedPasses,
@@ -10,6 +11,7 @@ import {
   correlationsBytes,
   correlationsOf,
   everyPartition,
+  momentBytes,
   wideBytes,
   type Phases,
   type Scheduler,
@@ -17,6 +19,16 @@ import {
 
 /** Relative error allowed for in a variance, from f64 sums and from sampling the rows. */
 const slack = 1e-6;
+
+/** The shape of the weights and the addresses of the coordinates, under their argument names in the kernels. */
+export function coordinateArguments(ctx: Scheduler) {
+  const shape = batchShape(ctx);
+  const { features: d, classes: K } = shape;
+  const rowBytes = wideBytes(shape);
+  const means = ctx.buffer('coordinates');
+  const scales = means + (d + 1) * rowBytes;
+  return { d, K, rowBytes, intercept: ctx.options.intercept ? 1 : 0, means, scales };
+}
 
 /** Factorizes the correlations; false if rounding errors leave no inverse. */
 function factorize(ctx: Scheduler): boolean {
@@ -53,16 +65,17 @@ export function* measureCoordinates(ctx: Scheduler, steps: number): Phases<boole
   const { kernels, partitions, options } = ctx;
   const { rows: n } = ctx.data as Samples;
   const shape = batchShape(ctx);
-  const { features, classes: K } = shape;
-  const wide = wideBytes(shape);
   const correlated = correlatedPasses(ctx.data as Samples, shape) <= Math.max(cheapPasses, steps);
   yield* everyPartition(ctx, { kind: correlated ? 'correlations' : 'curvature' });
-  const means = ctx.buffer('coordinates');
-  const scales = means + (features + 1) * wide;
-  kernels.f64_sum_parts(((2 * features + 1) * wide) / 8, partitions, ctx.buffer('parts'), means);
-  const intercept = options.intercept ? 1 : 0;
+  const coordinates = coordinateArguments(ctx);
+  kernels.f64_sum_parts(momentBytes(shape) / 8, partitions, ctx.buffer('parts'), coordinates.means);
   const ridge = n * options.lambda;
-  kernels.softmax_coordinates(features, K, wide, intercept, ridge, slack, means, scales);
+  call(ctx, 'softmax_coordinates', {
+    ...coordinates,
+    centred: coordinates.intercept,
+    ridge,
+    slack,
+  });
   return correlated && factorize(ctx);
 }
 
@@ -73,22 +86,18 @@ export function divideByCurvature(
   factor: number,
   vector: number,
 ): void {
-  const { kernels, options } = ctx;
-  const shape = batchShape(ctx);
-  const { features, classes: K } = shape;
-  const wide = wideBytes(shape);
-  const intercept = options.intercept ? 1 : 0;
-  const means = ctx.buffer('coordinates');
-  const scales = means + (features + 1) * wide;
+  const { kernels } = ctx;
+  const coordinates = coordinateArguments(ctx);
+  const { d, K, rowBytes } = coordinates;
   const factors = ctx.buffer('correlations');
-  kernels.softmax_enter(features, wide, intercept, means, scales, vector);
-  if (correlated && correlationsOf(shape) === 1) {
-    kernels.cholesky_solve(features, factors, wide, vector);
+  call(ctx, 'softmax_enter', { ...coordinates, X: vector });
+  if (correlated && correlationsOf(batchShape(ctx)) === 1) {
+    kernels.cholesky_solve(d, factors, rowBytes, vector);
   } else if (correlated) {
     const work = ctx.buffer('column');
-    kernels.cholesky_solve_columns(features, K, factors, wide, vector, work);
+    kernels.cholesky_solve_columns(d, K, factors, rowBytes, vector, work);
   }
-  kernels.softmax_leave(features, K, wide, intercept, factor, means, scales, vector);
+  call(ctx, 'softmax_leave', { ...coordinates, factor, X: vector });
 }
 
 /** The buffers that hold the coordinates, for checkpoints. */
@@ -96,5 +105,5 @@ export function coordinatesKept(ctx: Scheduler, correlated: boolean): Parts {
   const shape = batchShape(ctx);
   const { features } = shape;
   const factors = correlated ? correlationsOf(shape) * features * features * 8 : 0;
-  return { coordinates: (2 * features + 1) * wideBytes(shape), correlations: factors };
+  return { coordinates: momentBytes(shape), correlations: factors };
 }

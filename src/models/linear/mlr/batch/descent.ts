@@ -9,7 +9,13 @@
 // several hosts: `point` goes to them, gradients come back. All sums are over the n rows, not divided by n.
 import type { Samples } from '../../../../data/dataset.ts';
 import { walkPasses } from '../../../../program/passes.ts';
-import { coordinatesKept, divideByCurvature, measureCoordinates } from './coordinates.ts';
+import { call } from '../../../call.ts';
+import {
+  coordinateArguments,
+  coordinatesKept,
+  divideByCurvature,
+  measureCoordinates,
+} from './coordinates.ts';
 import {
   batchShape,
   cell,
@@ -67,15 +73,8 @@ function gapAt(ctx: Scheduler, vectors: Vectors): number {
   const shape = batchShape(ctx);
   const wide = wideBytes(shape);
   const centre = ctx.buffer('centre');
-  const squares = kernels.softmax_distance(
-    shape.features,
-    wide,
-    options.intercept ? 1 : 0,
-    ctx.buffer('coordinates'),
-    vectors.point,
-    vectors.gradient,
-    centre,
-  );
+  const { point: w, gradient: g } = vectors;
+  const squares = call(ctx, 'softmax_distance', { ...coordinateArguments(ctx), w, g, centre });
   const ridge = (ctx.data as Samples).rows * options.lambda;
   if (!options.intercept) return squares / (2 * ridge);
   const off = kernels.f64_sum_abs(wide / 8, vectors.gradient + shape.features * wide);
@@ -249,21 +248,15 @@ function* finish(
   vectors: Vectors,
   end: { readonly least: number; readonly passes: number; readonly stalled: boolean },
 ): Phases<void> {
-  const { kernels, options } = ctx;
-  const shape = batchShape(ctx);
-  const { features, classes, rowBytes } = shape;
-  const out = ctx.buffer('out');
-  kernels.softmax_round(
-    features,
-    classes,
-    wideBytes(shape),
-    rowBytes,
-    options.intercept ? 1 : 0,
-    ctx.buffer('coordinates'),
-    vectors.point,
-    out,
-  );
-  ctx.share('out', 0, shape.rows * rowBytes);
+  const { options } = ctx;
+  const { rows, rowBytes } = batchShape(ctx);
+  call(ctx, 'softmax_round', {
+    ...coordinateArguments(ctx),
+    outBytes: rowBytes,
+    w: vectors.point,
+    out: ctx.buffer('out'),
+  });
+  ctx.share('out', 0, rows * rowBytes);
   const value = yield* evaluate(ctx, vectors);
   const n = (ctx.data as Samples).rows;
   const gap = Math.max(0, value - end.least);

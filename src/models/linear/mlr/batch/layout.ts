@@ -96,6 +96,12 @@ const ownCorrelationsMax = 32;
 /** Bytes of a row of f64, for all classes. */
 export const wideBytes = ({ classes }: Pick<MlrShape, 'classes'>) => align(classes * 8, 16);
 
+/** Bytes of the first moments (d + 1 rows) and the second moments (d rows) of the columns. */
+export const momentBytes = (shape: MlrShape) => (2 * shape.features + 1) * wideBytes(shape);
+
+/** Bytes of a partition's part of `balance`: a vector and a matrix over the classes. */
+export const balanceBytes = ({ classes: K }: MlrShape) => (K + K * K) * 8;
+
 /** Number of correlation matrices: one per class for few features and over two classes, else one; 0 for wide data. */
 export function correlationsOf({ features, classes }: MlrShape): number {
   if (features > correlatedMax) return 0;
@@ -189,7 +195,7 @@ export function batchBuffers(setup: Setup<MlrBatchOptions>): readonly BufferSpec
 }
 
 function ascentBuffers(shape: MlrShape, n: number, partitions: number): readonly BufferSpec[] {
-  const { classes: K, features, rowBytes } = shape;
+  const { features, rowBytes } = shape;
   return [
     { name: 'mean', bytes: features * 4 },
     { name: 'columnSums', bytes: partitions * features * 8 },
@@ -197,7 +203,7 @@ function ascentBuffers(shape: MlrShape, n: number, partitions: number): readonly
     { name: 'negEntropy', bytes: n * 4 },
     { name: 'dots', bytes: n * 4 },
     { name: 'norms', bytes: n * 4 },
-    { name: 'balance', bytes: partitions * (K + K * K) * 8 },
+    { name: 'balance', bytes: partitions * balanceBytes(shape) },
     { name: 'correction', bytes: rowBytes },
     { name: 'outBias', bytes: 2 * rowBytes },
   ];
@@ -212,8 +218,8 @@ function descentBuffers(shape: MlrShape, partitions: number): readonly BufferSpe
     { name: 'point', bytes: rows * wide },
     { name: 'descent', bytes: vectors * rows * wide },
     // Gradients, or first and second moments of columns under the rows' curvature.
-    { name: 'parts', bytes: partitions * (2 * features + 1) * wide },
-    { name: 'coordinates', bytes: (2 * features + 1) * wide },
+    { name: 'parts', bytes: partitions * momentBytes(shape) },
+    { name: 'coordinates', bytes: momentBytes(shape) },
     { name: 'correlations', bytes: partitions * correlationsBytes(shape) },
     { name: 'column', bytes: features * 8 },
     { name: 'centre', bytes: wide },

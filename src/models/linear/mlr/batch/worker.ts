@@ -1,17 +1,18 @@
-// The workers' side of mlr's batch solver: each phase over one partition of the rows. The formulas
-// stand above the kernels in assembly/models/softmax-dual.ts.
+// The workers' side of mlr's batch solver: each phase over one partition of the rows. The formulas stand above the
+// kernels in assembly/models/: softmax-dual.ts and softmax-certificate.ts for the ascent, softmax64.ts for the descent.
 import type { Samples } from '../../../../data/dataset.ts';
 import type { Context, PushContext } from '../../../../program/program.ts';
 import { openRowReader, visitRows, type RowReader } from '../../../../data/rows/blocks.ts';
-import { rowsAt, type RowArguments } from '../../../map-rows.ts';
 import { carryOut } from '../../../phases.ts';
 import { partitionRows, storageCode, unpackBytes, weightsAt } from '../../../rows.ts';
 import {
+  balanceBytes,
   batchShape,
   cell,
   correlationsBytes,
   correlatedStep,
   correlationsOf,
+  momentBytes,
   wideBytes,
   type MlrBatchOptions,
   type MlrBatchWork,
@@ -25,8 +26,9 @@ export type BatchState = {
   readonly data: Samples;
   readonly shape: MlrShape;
   readonly rows: RowReader;
+  /** Address of the kernels' work space. */
   readonly work: number;
-  /** Local bias, c and s of a pass: 3 rows. */
+  /** Address of a round's local copy of the table `state`: 3 rows. */
   readonly local: number;
 };
 type Push = PushContext<MlrBatchOptions, BatchState>;
@@ -42,30 +44,47 @@ export function startBatch(ctx: Context<MlrBatchOptions>): BatchState {
   return { data, shape, rows, work, local: ctx.arena.allocate(3 * shape.rowBytes) };
 }
 
-type Slice = {
-  readonly row: number;
-  readonly rows: RowArguments;
-  readonly count: number;
-  readonly directory: number;
-};
+/** Consecutive rows, from `row` on. `directory`: address of their entries in the directory of rows. */
+type Slice = { readonly row: number; readonly count: number; readonly directory: number };
 
-/** Calls `each` with pieces of partition p's rows, in order. */
-function slices(ctx: Push, p: number, each: (slice: Slice) => void): void {
+/** Visits the rows of partition p in order, one slice for each kernel call. */
+function forEachSlice(ctx: Push, p: number, visit: (slice: Slice) => void): void {
   const { data, rows } = ctx.state;
   const range = partitionRows(data.rows, ctx.partitions, p);
   visitRows(rows, range, ({ first: row, last, directory }) => {
     ctx.poll();
-    const count = last - row;
-    each({ row, count, directory, rows: rowsAt(data, directory, count) });
+    visit({ row, count: last - row, directory });
   });
 }
 
-/** Arguments of kernels for some rows, and the shape of the weights. */
-function sliceOf({ state, options }: Push, { rows }: Slice) {
-  const [storage, count, directory, d, scale] = rows;
-  const { classes: K, rowBytes } = state.shape;
-  return { storage, count, directory, d, scale, K, rowBytes, intercept: options.intercept ? 1 : 0 };
+/** Arguments that the kernels share: the form of the rows, the shape of the weights, and the work space. */
+function commonArguments({ state: { data, shape, work } }: Push) {
+  return {
+    storage: storageCode[data.storage],
+    d: shape.features,
+    scale: data.scale,
+    K: shape.classes,
+    rowBytes: shape.rowBytes,
+    intercept: shape.intercept ? 1 : 0,
+    work,
+  };
 }
+
+const sliceArguments = (ctx: Push, slice: Slice) => ({ ...commonArguments(ctx), ...slice });
+
+/** Arguments of the descent's kernels, which compute in f64 and weigh the rows. */
+function wideArguments(ctx: Push, slice: Slice) {
+  const { data, shape } = ctx.state;
+  return {
+    ...sliceArguments(ctx, slice),
+    factor: data.scale,
+    rowBytes: wideBytes(shape),
+    weights: weightsAt(data, slice.row),
+  };
+}
+
+/** 1/λn: scales a change of the duals to a change of the weights. */
+const inverseRidge = ({ options, state }: Push) => 1 / (options.lambda * state.data.rows);
 
 const sumsOf = (ctx: Push, p: number): number => ctx.buffer('sums') + p * sumsLine;
 
@@ -87,21 +106,22 @@ function sumColumns(ctx: Push, p: number): void {
   const { features } = ctx.state.shape;
   clearPart(ctx, 'sums', p, sumsLine);
   const sums = clearPart(ctx, 'columnSums', p, features * 8);
-  slices(ctx, p, ({ rows }) => ctx.kernels.rows_sum_columns(...rows, sums, ctx.state.work));
+  forEachSlice(ctx, p, (slice) => {
+    call(ctx, 'rows_sum_columns', { ...sliceArguments(ctx, slice), sums });
+  });
 }
 
 /** Initializes the duals to e_y, and computes every row's m_i and ‖x_i − x̄‖². */
 function startDuals(ctx: Push, p: number, { M }: { readonly M: number }): void {
-  const { arena, state, options } = ctx;
+  const { arena, options } = ctx;
   const mean = options.intercept ? ctx.buffer('mean') : 0;
   let sum = 0;
-  slices(ctx, p, (some) => {
+  forEachSlice(ctx, p, (slice) => {
     sum += call(ctx, 'mlr_dual_start', {
-      ...sliceOf(ctx, some),
-      ...dualsOf(ctx, some.row),
+      ...sliceArguments(ctx, slice),
+      ...dualsOf(ctx, slice.row),
       mean,
       M,
-      work: state.work,
     });
   });
   arena.f64[sumsOf(ctx, p) / 8 + cell.norms] = sum;
@@ -120,28 +140,22 @@ function dualRound(ctx: Push, p: number, plan: RoundPlan): void {
   const sums = sumsOf(ctx, p);
   // The sums accumulate over the rounds of a pass.
   if (plan.from === 0) arena.f64.fill(0, sums / 8, sums / 8 + 2);
-  const source = { storage: storageCode[data.storage], d: features, scale: data.scale };
-  const intercept = options.intercept ? 1 : 0;
   const own = partitionRows(plan.to - plan.from, options.lanes, p);
   const last = plan.from + own.last;
   for (let from = plan.from + own.first; from < last; from += chunkRows) {
     ctx.poll();
     call(ctx, 'mlr_dual_pass', {
       ...plan,
-      ...source,
+      ...commonArguments(ctx),
       ...dualsOf(ctx, 0),
       first: from,
       last: Math.min(from + chunkRows, last),
       n: data.rows,
       directory: ctx.buffer('directory'),
-      K: shape.classes,
-      rowBytes,
-      intercept,
       w: copy,
       state: local,
-      il: 1 / (options.lambda * data.rows),
+      il: inverseRidge(ctx),
       sums,
-      work: state.work,
     });
   }
   kernels.mlr_dual_delta((features * rowBytes) / 4, plan.sigma, weights.at, copy);
@@ -150,14 +164,12 @@ function dualRound(ctx: Push, p: number, plan: RoundPlan): void {
   arena.copy(change, local, 3 * rowBytes);
 }
 
-const balanceBytes = ({ classes: K }: MlrShape) => (K + K * K) * 8;
-
 /** Σ (α − e_y) and Σ (diag α − ααᵀ). */
 function measureBalance(ctx: Push, p: number): void {
   const { shape } = ctx.state;
   const { classes: K, rowBytes } = shape;
   const r = clearPart(ctx, 'balance', p, balanceBytes(shape));
-  slices(ctx, p, ({ row, count, directory }) => {
+  forEachSlice(ctx, p, ({ row, count, directory }) => {
     const { alpha } = dualsOf(ctx, row);
     ctx.kernels.mlr_dual_balance(count, directory, K, rowBytes, alpha, r, r + K * 8);
   });
@@ -165,21 +177,18 @@ function measureBalance(ctx: Push, p: number): void {
 
 /** Makes the duals feasible and rebuilds the weights from them (the tables were cleared before). */
 function rebuild(ctx: Push, p: number): void {
-  const { state, options } = ctx;
-  const { data, shape } = state;
-  const w = ctx.table('weights').incRange(0, shape.features);
+  const w = ctx.table('weights').incRange(0, ctx.state.shape.features);
   const change = ctx.table('state').incRange(0, 3);
-  const il = 1 / (options.lambda * data.rows);
+  const il = inverseRidge(ctx);
   const correction = ctx.buffer('correction');
-  slices(ctx, p, (some) => {
+  forEachSlice(ctx, p, (slice) => {
     call(ctx, 'mlr_dual_rebuild', {
-      ...sliceOf(ctx, some),
-      ...dualsOf(ctx, some.row),
+      ...sliceArguments(ctx, slice),
+      ...dualsOf(ctx, slice.row),
       correction,
       il,
       w,
       state: change,
-      work: state.work,
     });
   });
 }
@@ -191,17 +200,10 @@ function score(ctx: Push, p: number): void {
   arena.f64.fill(0, sums / 8, sums / 8 + 4);
   const r = clearPart(ctx, 'balance', p, balanceBytes(state.shape));
   const w = ctx.buffer('out');
-  slices(ctx, p, (some) => {
-    const { alpha } = dualsOf(ctx, some.row);
-    call(ctx, 'mlr_dual_score', { ...sliceOf(ctx, some), w, alpha, sums, r, work: state.work });
+  forEachSlice(ctx, p, (slice) => {
+    const { alpha } = dualsOf(ctx, slice.row);
+    call(ctx, 'mlr_dual_score', { ...sliceArguments(ctx, slice), w, alpha, sums, r });
   });
-}
-
-/** Arguments of kernels in f64 for some rows, with the weights of these rows. */
-function wideSliceOf(ctx: Push, some: Slice) {
-  const { data, shape } = ctx.state;
-  const { scale: factor, ...rows } = sliceOf(ctx, some);
-  return { ...rows, factor, rowBytes: wideBytes(shape), weights: weightsAt(data, some.row) };
 }
 
 /** Σ loss and its gradient at `point`. */
@@ -210,17 +212,15 @@ function measureGradient(ctx: Push, p: number): void {
   const g = clearPart(ctx, 'parts', p, state.shape.rows * wideBytes(state.shape));
   const sums = sumsOf(ctx, p) + cell.pointLoss * 8;
   arena.f64.fill(0, sums / 8, sums / 8 + cell.pointWrong + 1);
-  const places = { w: ctx.buffer('point'), chances: 0, g, sums, work: state.work };
-  slices(ctx, p, (some) => {
-    call(ctx, 'softmax_gradient', { ...wideSliceOf(ctx, some), ...places });
+  const places = { w: ctx.buffer('point'), chances: 0, g, sums };
+  forEachSlice(ctx, p, (slice) => {
+    call(ctx, 'softmax_gradient', { ...wideArguments(ctx, slice), ...places });
   });
 }
 
-const momentBytes = (shape: MlrShape) => (2 * shape.features + 1) * wideBytes(shape);
-
 /** Column moments, weighted by the rows' curvature at `point`. `correlations` adds the moments of column pairs. */
 function addCurvature(ctx: Push, p: number, { kind }: Pick<MlrBatchWork, 'kind'>): void {
-  const { data, shape, work } = ctx.state;
+  const { data, shape } = ctx.state;
   const isCorrelated = kind === 'correlations';
   const first = clearPart(ctx, 'parts', p, momentBytes(shape));
   const second = first + (shape.features + 1) * wideBytes(shape);
@@ -231,10 +231,9 @@ function addCurvature(ctx: Push, p: number, { kind }: Pick<MlrBatchWork, 'kind'>
     grams: isCorrelated ? correlationsOf(shape) : 0,
     step: correlatedStep(data, shape),
     G: isCorrelated ? clearPart(ctx, 'correlations', p, correlationsBytes(shape)) : 0,
-    work,
   };
-  slices(ctx, p, (some) => {
-    call(ctx, 'softmax_curvature', { ...wideSliceOf(ctx, some), ...places });
+  forEachSlice(ctx, p, (slice) => {
+    call(ctx, 'softmax_curvature', { ...wideArguments(ctx, slice), ...places });
   });
 }
 
