@@ -8,6 +8,16 @@ import type { JobHooks, TrainJob } from '../job.ts';
 import { rowBytes } from './room.ts';
 import type { LooseModel } from '../../models/contract/model.ts';
 
+/** A training whose memory is planned. */
+export type Training = {
+  readonly job: TrainJob;
+  readonly model: LooseModel;
+  /** The hosts that share the rows. */
+  readonly world: World;
+  readonly host: JobHost;
+  readonly hooks: JobHooks;
+};
+
 export type Need = {
   /** `numbers`: bytes of the values of all rows. `written`: extra bytes that the training writes to the spill file. */
   readonly numbers: number;
@@ -17,8 +27,28 @@ export type Need = {
   readonly onDisk: number;
 };
 
+/** `threads`: on this host. `workers`: on all hosts. `hosts`: number of hosts that share the rows. */
+type Parallelism = { readonly threads: number; readonly workers?: number; readonly hosts?: number };
+
+const workersOf = ({ threads }: World) => threads.reduce((sum, own) => sum + own, 0);
+
+/** Rows are divided among the hosts before they are counted. Ratings are not: each host keeps only its users'. */
+export function parallelismOf({ host: { threads }, model, world }: Training): Parallelism {
+  if (world.size === 1) return { threads };
+  if (model.input !== 'ratings') return { threads, hosts: world.size };
+  return { threads, workers: workersOf(world) };
+}
+
+/** The sizes of this host's share of the data. */
+export function ownShareOf({ world, model }: Training, sketch: Sketch): Sketch {
+  if (model.whole === true || sketch.kind === 'ratings') return sketch;
+  const share = world.threads[world.rank]! / workersOf(world);
+  const { rows, nonzeros } = sketch;
+  return { ...sketch, rows: Math.ceil(rows * share), nonzeros: Math.ceil(nonzeros * share) };
+}
+
 /** A dummy data set with the sizes of `sketch`, in one block. */
-function blockOf(sketch: Sketch): Samples | Ratings {
+function dummyData(sketch: Sketch): Samples | Ratings {
   if (sketch.kind === 'ratings') {
     return { ...sketch, blocks: [{ count: sketch.count, user: 0, item: 0, value: 0 }] };
   }
@@ -27,66 +57,39 @@ function blockOf(sketch: Sketch): Samples | Ratings {
   return { ...sketch, blocks: [block] };
 }
 
-/** `threads`: on this host. `workers`: on all hosts. `hosts`: number of hosts that share the rows. */
-type Cast = { readonly threads: number; readonly workers?: number; readonly hosts?: number };
-
 /** Bytes that a training takes. For models that cannot read rows from disk, `onDisk` is too low. */
 export function needOf(
   { needs, writes }: Pick<LooseModel, 'needs' | 'writes'>,
   options: TrainJob['options'],
   sketch: Sketch,
-  cast: Cast,
+  parallelism: Parallelism,
 ): Need {
   const { numbers, others } = rowBytes(sketch);
   // TypeScript cannot know that the data has the kind that the model reads.
-  const data = blockOf(sketch) as Samples;
+  const data = dummyData(sketch) as Samples;
   const inFile = { ...data, spill: { path: '', bytes: 0 } };
-  const { threads, workers = threads } = cast;
+  const { threads, workers = threads } = parallelism;
   const merging = sketch.kind === 'ratings' ? pairsBytes(sketch.count) : 0;
   return {
     numbers,
     written: ((writes?.(inFile, options) ?? 0) * threads) / workers,
-    inMemory: numbers + others + Math.max(merging, needs?.({ data, ...cast }, options) ?? 0),
-    onDisk: others + (needs?.({ data: inFile, ...cast }, options) ?? 0),
+    inMemory: numbers + others + Math.max(merging, needs?.({ data, ...parallelism }, options) ?? 0),
+    onDisk: others + (needs?.({ data: inFile, ...parallelism }, options) ?? 0),
   };
 }
 
-export type Asked = {
-  readonly job: TrainJob;
-  readonly model: LooseModel;
-  /** The hosts that share the rows. */
-  readonly world: World;
-  readonly host: JobHost;
-  readonly hooks: JobHooks;
-};
-
-/** Rows are divided among the hosts before they are counted. Ratings are not: each host keeps only its users'. */
-export function castOf({ host: { threads }, model, world }: Asked): Cast {
-  if (world.size === 1) return { threads };
-  if (model.input !== 'ratings') return { threads, hosts: world.size };
-  return { threads, workers: world.threads.reduce((sum, own) => sum + own, 0) };
-}
-
-export const keepsOthers = ({ input }: Pick<LooseModel, 'input'>) =>
+/** The reason why a model needs memory even with its rows on disk. Messages add "in memory". */
+export const stateReason = ({ input }: Pick<LooseModel, 'input'>) =>
   `what it keeps of each ${input === 'ratings' ? 'user and item' : 'row and column'} lies`;
 
-export const rowsOf = ({ input }: Pick<LooseModel, 'input'>) =>
+export const rowsNoun = ({ input }: Pick<LooseModel, 'input'>) =>
   input === 'ratings' ? input : 'rows';
 
-/** The reason why the training's rows must be in memory; undefined if they can be on disk. */
-export function whyInMemory({ model, job, world }: Asked): string | undefined {
+/** The reason why the training's rows must be in memory; undefined if they can be on disk. Messages add "in memory". */
+export function whyInMemory({ model, job, world }: Training): string | undefined {
   const { name, whole, mustNotSpill } = model;
-  if (mustNotSpill === undefined) return `${name} keeps its ${rowsOf(model)}`;
+  if (mustNotSpill === undefined) return `${name} keeps its ${rowsNoun(model)}`;
   // A model that needs all rows on every host cannot spill them.
   const isWhole = world.size > 1 && whole === true;
   return isWhole ? `on several hosts ${name} keeps all rows` : mustNotSpill(job.options);
-}
-
-/** The sizes of this host's share of the data. */
-export function ownShareOf({ world, model }: Asked, sketch: Sketch): Sketch {
-  if (model.whole === true || sketch.kind === 'ratings') return sketch;
-  const all = world.threads.reduce((sum, threads) => sum + threads, 0);
-  const share = world.threads[world.rank]! / all;
-  const [rows, nonzeros] = [sketch.rows, sketch.nonzeros].map((count) => Math.ceil(count * share));
-  return { ...sketch, rows: rows!, nonzeros: nonzeros! };
 }

@@ -6,7 +6,8 @@ import type { TrainedModel, LooseModel } from '../../models/contract/model.ts';
 import { hasReport } from '../../models/contract/evaluate.ts';
 import type { JobHost } from '../../supervisor/host.ts';
 import type { EvaluateJob, PredictJob, RecommendJob } from '../job.ts';
-import { rowBytes, roomOf, measuredFrom, scoredIn, readsFile, noLimit } from './room.ts';
+import { canReadFromDisk, spillBeyond } from './disk.ts';
+import { rowBytes, roomOf, measuredFrom, uselessOptionError } from './room.ts';
 
 /** Bytes per row for the curves of a page: errors sorted by value, or the steps of the scores. */
 const drawnBytes = { numbers: 48, classes: 90 } as const;
@@ -64,15 +65,15 @@ export function scoredHousing({ model, trained, host, job }: Scoring): Housing |
   const isInParts =
     input === 'samples' &&
     (command === 'predict' || (purpose === 'column' && hasReport(model, facts, { kind: input })));
-  if (isInParts || readsFile(model, facts)) {
+  if (isInParts || canReadFromDisk(model, facts)) {
     const leastBytes = measuredFrom(host, job);
     const { allowed, room } = roomOf(host, job);
     const isCompared = isInParts && command === 'evaluate';
     const check = (sketch: Sketch) => checkCompared(sketch, allowed, job.page !== undefined);
-    return scoredIn(leastBytes, room / 2, isCompared ? check : undefined);
+    return spillBeyond(leastBytes, room / 2, isCompared ? check : undefined);
   }
   if (memory !== undefined)
-    throw noLimit(
+    throw uselessOptionError(
       '--memory',
       `to ${command} with this ${model.name} model, all data has to be in memory`,
     );

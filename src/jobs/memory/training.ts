@@ -12,24 +12,21 @@ import { limits } from '../../base/limits.ts';
 import type { Dataset, Samples } from '../../data/dataset.ts';
 import type { FilePlace, Housing, Sketch } from '../../data/load/housing.ts';
 import {
-  toldShare,
+  canReadFromDisk,
+  checkDisk,
   diskFolder,
   freeOn,
-  checkDisk,
-  roomOf,
-  measuredFrom,
-  scoredIn,
-  alwaysIn,
-  readsFile,
-  noLimit,
-} from './room.ts';
+  spillAlways,
+  spillBeyond,
+} from './disk.ts';
+import { estimatedShare, measuredFrom, roomOf, uselessOptionError } from './room.ts';
 import {
   type Need,
   needOf,
-  type Asked,
-  castOf,
-  keepsOthers,
-  rowsOf,
+  type Training,
+  parallelismOf,
+  stateReason,
+  rowsNoun,
   whyInMemory,
   ownShareOf,
 } from './need.ts';
@@ -40,14 +37,13 @@ const keptShare = 0.7;
 
 /** Upper bound for a measured read speed (the file cache), and the speed assumed if it cannot be measured. */
 const cachedBytesPerSecond = 3e9;
-
 const usualBytesPerSecond = 5e8;
 
 /** Bytes of a file that are read to measure its speed. */
 const triedBytes = 1 << 25;
 
 /** Measures the read speed in the middle of a file, in bytes per second. */
-function speedOf(path: string): number {
+function readSpeed(path: string): number {
   if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) return usualBytesPerSecond;
   const file = openSync(path, 'r');
   try {
@@ -69,8 +65,8 @@ function speedOf(path: string): number {
  * Splits the data between memory and the spill file, for a training that has `room` bytes. In the result, `bytes` is
  * the size of the file, and `passBytes` is how much of it a pass reads.
  */
-function keptBeside(
-  { model, world, job }: Asked,
+function splitStorage(
+  { model, world, job }: Training,
   { numbers, written, onDisk }: Need,
   room: number,
 ) {
@@ -94,78 +90,79 @@ function keptBeside(
  * True if a training is attempted although the estimate exceeds the memory. Never if the user set a limit. Otherwise
  * always on several hosts, which may have more memory, and on one host if the rows must be in memory and might fit.
  */
-function isTriedBeyond(asked: Asked, sketch: Sketch, { numbers, inMemory }: Need): boolean {
-  const { job, host, world } = asked;
+function isTriedAnyway(training: Training, sketch: Sketch, { numbers, inMemory }: Need): boolean {
+  const { job, host, world } = training;
   if (job.memory !== undefined) return false;
   if (world.size > 1) return true;
   const { addresses, most } = roomOf(host, job);
-  if (whyInMemory(asked) === undefined || numbers > addresses || inMemory > most) return false;
-  const isTooLarge = toldShare * inMemory > addresses;
-  return !(isTooLarge && processesFor(asked, sketch) !== undefined);
+  if (whyInMemory(training) === undefined || numbers > addresses || inMemory > most) return false;
+  const isTooLarge = estimatedShare * inMemory > addresses;
+  return !(isTooLarge && processesFor(training, sketch) !== undefined);
 }
 
 /**
  * Chooses memory or disk once the sizes of the data are known. With several hosts, which may share a machine, only this
  * host's address space and the user's per-host limit count.
  */
-export async function choose(asked: Asked, all: Sketch): Promise<FilePlace | undefined> {
-  const { job, model, host, hooks, world } = asked;
-  const sketch = ownShareOf(asked, all);
-  const need = needOf(model, job.options, sketch, castOf(asked));
+async function choosePlace(training: Training, all: Sketch): Promise<FilePlace | undefined> {
+  const { job, model, host, hooks, world } = training;
+  const sketch = ownShareOf(training, all);
+  const need = needOf(model, job.options, sketch, parallelismOf(training));
   const { inMemory, onDisk } = need;
-  const means = roomOf(host, job);
-  const room = world.size > 1 ? Math.min(means.addresses, job.memory ?? Infinity) : means.room;
+  const available = roomOf(host, job);
+  const room =
+    world.size > 1 ? Math.min(available.addresses, job.memory ?? Infinity) : available.room;
   const fits = inMemory <= room;
   // Each host reads all ratings, but needs the ratings of other hosts only until its own are sorted.
   const isSorted = world.size > 1 && model.input === 'ratings';
   if (fits && !isSorted) return undefined;
-  const why = whyInMemory(asked);
+  const why = whyInMemory(training);
   if (why !== undefined || onDisk > room) {
-    if (fits || isTriedBeyond(asked, sketch, need)) return undefined;
-    if (why !== undefined) await refuse(asked, sketch, { need: inMemory, room, why });
-    await refuse(asked, sketch, { need: onDisk, room, why: keepsOthers(model) });
+    if (fits || isTriedAnyway(training, sketch, need)) return undefined;
+    const least = why === undefined ? onDisk : inMemory;
+    return refuse(training, sketch, { need: least, room, why: why ?? stateReason(model) });
   }
   const directory = await diskFolder();
-  const { bytes, passBytes, ...kept } = keptBeside(asked, need, room);
+  const { bytes, passBytes, ...kept } = splitStorage(training, need, room);
   if (fits && (await freeOn(directory)) <= bytes) return undefined;
   await checkDisk(directory, bytes);
   const [path = ''] = job.data;
   const lack = fits ? '' : `${bytesText(inMemory)} do not fit into ${bytesText(room)} of memory: `;
-  const disk = `${bytesText(bytes)} of ${rowsOf(model)} are kept in ${directory} while it trains`;
-  const seconds = secondsText(passBytes / speedOf(path));
+  const disk = `${bytesText(bytes)} of ${rowsNoun(model)} are kept in ${directory} while it trains`;
+  const seconds = secondsText(passBytes / readSpeed(path));
   const text = `${path}: ${lack}${disk}, and a pass reads them in about ${seconds}`;
   hooks.onEvent({ kind: 'facts', text });
   return { directory, ...kept };
 }
 
 /** The test set may take half of the memory that the training leaves. Called once the training data has been read. */
-export function testHousing(asked: Asked, train: Dataset): Housing | undefined {
-  const { model, job, host, world } = asked;
+export function testHousing(training: Training, train: Dataset): Housing | undefined {
+  const { model, job, host, world } = training;
   // With several hosts, test rows are divided among them, but each host has all test ratings.
-  if (!readsFile(model, job.options) || (world.size > 1 && train.kind === 'samples'))
+  if (!canReadFromDisk(model, job.options) || (world.size > 1 && train.kind === 'samples'))
     return undefined;
-  if (job.spill !== undefined) return alwaysIn(job.spill);
+  if (job.spill !== undefined) return spillAlways(job.spill);
   // TypeScript cannot know that the data has the kind that the model reads.
-  const needs = model.needs?.({ data: train as Samples, ...castOf(asked) }, job.options) ?? 0;
+  const needs =
+    model.needs?.({ data: train as Samples, ...parallelismOf(training) }, job.options) ?? 0;
   const used = host.arena.mark() - host.arena.layout.arenaAt;
   const { addresses, allowed } = roomOf(host, job);
   const left = Math.min(addresses, allowed - used) - needs;
-  return scoredIn(measuredFrom(host, job), left / 2);
+  return spillBeyond(measuredFrom(host, job), left / 2);
 }
 
 /** The rule that puts a job's rows in memory or on disk. Undefined if the model leaves no choice. */
-export function housingOf(asked: Asked): Housing | undefined {
-  const { job, model, world, host } = asked;
+export function housingOf(training: Training): Housing | undefined {
+  const { job, model, world, host } = training;
   const { spill, memory } = job;
-  const isHoused = model.input === 'samples' || readsFile(model, job.options);
-  const option = memory !== undefined ? '--memory' : isHoused && spill ? '--spill' : undefined;
-  if (option !== undefined && !isHoused)
-    throw noLimit(option, `${model.name} keeps all of its data in memory`);
-  if (!isHoused) return undefined;
-  const asks = option && { option };
-  if (spill !== undefined) {
-    return { ...asks, ...alwaysIn(spill) };
+  const isHoused = model.input === 'samples' || canReadFromDisk(model, job.options);
+  if (!isHoused) {
+    if (memory === undefined) return undefined;
+    throw uselessOptionError('--memory', `${model.name} keeps all of its data in memory`);
   }
+  const option = memory !== undefined ? '--memory' : spill ? '--spill' : undefined;
+  const asks = option && { option };
+  if (spill !== undefined) return { ...asks, ...spillAlways(spill) };
   const leastBytes = measuredFrom(host, job) * world.size;
-  return { ...asks, leastBytes, choose: (sketch) => choose(asked, sketch) };
+  return { ...asks, leastBytes, choose: (sketch) => choosePlace(training, sketch) };
 }
