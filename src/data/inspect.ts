@@ -7,7 +7,8 @@ import { imagesNamed, samplesIn, withTexts } from './load-samples.ts';
 import { plainRange, distinctNumbers, type ColumnFacts } from './table/facts.ts';
 import type { Judgement } from './table/judge.ts';
 import { hasOneNumber } from './table/plan.ts';
-import { examine, placed, type Examined } from './table/study.ts';
+import { examine, type ExaminedTable } from './table/examine.ts';
+import { completePlacing } from './table/study.ts';
 import { reasonOf } from './table/reasons.ts';
 import { placeOf, type CellForm, type Reason } from './table/schema.ts';
 import type { CsvShape, Format, Probe } from './probe/shapes.ts';
@@ -178,7 +179,7 @@ export function areRatings(columns: readonly ColumnFacts[], isNamed: boolean): b
 async function measure(
   session: Session,
   probe: Probe,
-  { found, columns, judged, habits, codes }: Examined,
+  { profiled, columns, judged, habits, codes }: ExaminedTable,
 ) {
   const own = columns.flatMap((column) => {
     const judgement = judged.get(column.at);
@@ -186,7 +187,11 @@ async function measure(
     return [{ kind: judgement.kind, ...placeOf(column), form: judgement.form }];
   });
   const features = own.map((feature, to) => ({ feature: { ...feature, to }, field: feature.at }));
-  const { placing, odd } = placed(probe, found, { features, habits, codes });
+  const { placing, oddRowDoubts: odd } = completePlacing(probe, profiled, {
+    features,
+    habits,
+    codes,
+  });
   if (own.length === 0) return { rows: columns[0]?.rows ?? 0, cells: [], odd };
   const stride = Math.ceil(own.length / 4) * 4;
   const form = { columns: own.length, stride, labelled: false, gaps: 'fill' } as const;

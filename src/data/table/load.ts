@@ -5,7 +5,7 @@
 //                                          └─▶ match with a schema     of later files
 //   encode     chunks ──▶ blocks of rows, NaN where a cell is missing ──▶ means in their place
 //
-// A table of plain numbers takes a single pass with a faster kernel; csv.ts infers its columns from the first lines.
+// A table of plain numbers takes a single pass with a faster kernel; plain.ts infers its columns from the first lines.
 import { SystemError } from '../../base/errors.ts';
 import { parseFiles, type Parsed, type FilePlan } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
@@ -20,7 +20,7 @@ import { cellDoubts, dateNotes, rowDoubts, tallied } from './doubts.ts';
 import { knownTexts, PLAN_CELLS, planCells, type FilePlacing } from './plan.ts';
 import { columnNames, type Schema } from './schema.ts';
 import { plansOf, shapeOf } from './profile.ts';
-import { adopt, study, type Studied } from './study.ts';
+import { study, studyWithSchema, type TableReading } from './study.ts';
 import { takeTargets, widthsOf } from './targets.ts';
 import { weightsIn, withMeans, type PlacedRows } from './weighted-means.ts';
 import type { LoadedSamples, SamplesOptions } from '../load/sample-options.ts';
@@ -64,11 +64,11 @@ const isSparse = (columns: number, features: number) => columns > 2 * features +
 
 type Layout = { readonly columns: number; readonly sparse: boolean; readonly stride: number };
 
-const hasWords = ({ placing }: Studied): boolean =>
+const hasWords = ({ placing }: TableReading): boolean =>
   placing.features.some(({ feature }) => feature.kind === 'words');
 
 /** Chooses dense or sparse storage: the model's, or for a training set the smaller one. */
-function layoutOf(training: Studied, like: SamplesOptions['like']): Layout {
+function layoutOf(training: TableReading, like: SamplesOptions['like']): Layout {
   const { schema, placing } = training;
   const columns = widthsOf(schema) + (schema.targets ?? []).length;
   const isSmaller = hasWords(training) || isSparse(columns, placing.features.length);
@@ -101,7 +101,7 @@ export async function planRows(
 async function plansFor(
   session: Session,
   probes: Probes,
-  { plain, placing, schema }: Studied,
+  { plain, placing, schema }: TableReading,
   options: SamplesOptions & Layout,
 ) {
   const { like, labels, table = {}, compared = false, columns, stride } = options;
@@ -154,7 +154,7 @@ const CODES = 1;
 async function labelRows(
   session: Session,
   parsed: Parsed,
-  { plain, placing }: Studied,
+  { plain, placing }: TableReading,
   options: SamplesOptions & Layout,
 ) {
   const { like, compared, columns } = options;
@@ -191,7 +191,7 @@ async function rowNames(
   };
 }
 
-const lackingIn = ({ placing: { label }, schema: { targets } }: Studied): string =>
+const lackingIn = ({ placing: { label }, schema: { targets } }: TableReading): string =>
   targets?.map(({ name, at }) => name || `column ${at}`).join(' or ') ??
   (label?.kind === 'number' ? 'number to predict' : 'label');
 
@@ -203,13 +203,14 @@ export async function loadTable(
   given: Session,
   probes: Probes,
   asked: SamplesOptions,
-  presumed?: Studied,
+  presumed?: TableReading,
 ): Promise<LoadedSamples> {
   const { like } = asked;
   const [first] = probes;
   const known = like?.schema;
   const training =
-    presumed ?? (await (known ? adopt(given, probes, known, asked) : study(given, probes, asked)));
+    presumed ??
+    (await (known ? studyWithSchema(given, probes, known, asked) : study(given, probes, asked)));
   const { placing, plain, labels = asked.labels ?? 'class' } = training;
   const { targets } = training.schema;
   const options = { ...asked, labels, ...layoutOf(training, like) };

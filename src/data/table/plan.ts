@@ -24,7 +24,7 @@ import {
 import { truthValues } from '../../base/truths.ts';
 import type { SamplesOptions, TableOptions } from '../load/sample-options.ts';
 import { upTo } from '../lists.ts';
-import type { Examined } from './study.ts';
+import type { ExaminedTable } from './examine.ts';
 
 /** Operations of assembly/parse/table.ts. */
 const operation = {
@@ -159,7 +159,7 @@ function featuresOf(
 /** The schema of a training set. @throws ERR_DATA when no column is left to learn from. */
 export function buildSchema(
   probe: Probe,
-  { columns, judged, label, habits, targets }: Examined,
+  { columns, judged, label, habits, targets }: ExaminedTable,
   reading: Reading,
 ): Schema {
   const shape = probe.shape as CsvShape;

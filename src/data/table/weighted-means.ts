@@ -8,7 +8,7 @@ import type { SamplesOptions } from '../load/sample-options.ts';
 import { allocateCleared } from '../../memory/arena.ts';
 import { shapeOf } from './profile.ts';
 import type { Probe } from '../probe/shapes.ts';
-import type { Studied } from './study.ts';
+import type { TableReading } from './study.ts';
 import type { Tallied } from './doubts.ts';
 import { sumOf, upTo } from '../lists.ts';
 
@@ -92,7 +92,7 @@ export function weightsIn(probe: Probe, { rowColumns }: SamplesOptions): number 
  */
 export async function withMeans(
   session: Session,
-  { schema: given, plain, cells }: Studied & { readonly cells: readonly Tallied[] },
+  { schema: given, plain, cells }: TableReading & { readonly cells: readonly Tallied[] },
   rows: PlacedRows,
   weights: number,
 ): Promise<Schema> {

@@ -1,0 +1,134 @@
+// Tables of plain numbers: recognises them by their first lines, and builds their schema without examining all cells.
+import { upTo } from '../lists.ts';
+import type { SamplesFacts, SamplesOptions } from '../load/sample-options.ts';
+import { requireStorage } from '../load/text-samples.ts';
+import { errorAt } from '../parse/codes.ts';
+import type { CsvShape, Probe } from '../probe/shapes.ts';
+import { findColumn, namedColumns } from './find-columns.ts';
+import { SCHEMA_COLUMNS } from './load.ts';
+import { matchSchema } from './match.ts';
+import { isMeasureName, isPlaceName, isPlainName, isYearName } from './names.ts';
+import { shapeOf } from './profile.ts';
+import { placeOf, type FeatureColumn, type Schema } from './schema.ts';
+import type { TableReading } from './study.ts';
+import { fieldsOf } from './targets.ts';
+
+/** Index of the column that --label names; undefined if it names none. @throws ERR_CONFIG */
+const namedLabel = (shape: CsvShape, { label = 'last' }: SamplesOptions) =>
+  label === 'last' ? undefined : findColumn(namedColumns(shape), label, 'label');
+
+/** True if the last column may not be the one to predict: then the full examination chooses the label. */
+function isLabelInDoubt(
+  { headings, fields, hasHeader, rising = [] }: CsvShape,
+  at: number,
+  { label = 'last', labels, rowColumns }: SamplesOptions,
+): boolean {
+  if (label !== 'last' || labels === 'none' || !hasHeader) return false;
+  if (fields > SCHEMA_COLUMNS) return false;
+  const name = headings[at] ?? '';
+  if (rowColumns !== undefined || !isPlainName(name)) return true;
+  if (isYearName(name) || isPlaceName(name)) return true;
+  return rising.includes(at) && !isMeasureName(name);
+}
+
+/** The label column of a training set, −1 without a label; undefined if a column needs the full examination. */
+function trainingLabel(shape: CsvShape, options: SamplesOptions): number | undefined {
+  const { label = 'last', labels } = options;
+  const { names, headings, fields, hasHeader, rising = [] } = shape;
+  if (shape.unclear) return undefined;
+  // A label column that is named but not used must be dropped, which needs the full examination.
+  if (labels === 'none' && label !== 'last') return undefined;
+  if (fieldsOf(namedColumns(shape), options).length > 0) return undefined;
+  const at = labels === 'none' ? -1 : (namedLabel(shape, options) ?? fields - 1);
+  if (isLabelInDoubt(shape, at, options)) return undefined;
+  // The full examination decides whether an ascending column is a row index.
+  if (rising.some((field) => field !== at && !isMeasureName(headings[field] ?? '')))
+    return undefined;
+  const arePlain = !hasHeader || names.every((name, field) => field === at || isPlainName(name));
+  return arePlain ? at : undefined;
+}
+
+const isPlainFeature = (feature: FeatureColumn): boolean =>
+  feature.kind === 'number' &&
+  feature.part === undefined &&
+  feature.missing === undefined &&
+  // With a decimal comma, 1.234 means 1234.
+  feature.form?.decimal !== ',';
+
+/** The label column of a later file, −1 without one; undefined unless the rest are the schema's numbers, in order. */
+function laterLabel(probe: Probe, schema: Schema, options: SamplesOptions): number | undefined {
+  const shape = shapeOf(probe);
+  if (schema.targets !== undefined) return undefined;
+  const named = namedLabel(shape, options);
+  if (schema.missingValues !== undefined) return undefined;
+  const matched = matchSchema(probe, schema);
+  if (matched.doubts.length > 0) return undefined;
+  const at = named ?? matched.label;
+  const isInOrder = matched.fields.every((field, i) => field === (at >= 0 && i >= at ? i + 1 : i));
+  const hasNoOthers = shape.fields === schema.features.length + (at >= 0 ? 1 : 0);
+  return isInOrder && hasNoOthers && schema.features.every(isPlainFeature) ? at : undefined;
+}
+
+/** The label column if the first lines show plain numbers in all other columns, −1 without a label; else undefined. */
+export function plainLabel(probe: Probe, options: SamplesOptions): number | undefined {
+  const { like, group, table = {} } = options;
+  const shape = shapeOf(probe);
+  const hasOptions = group !== undefined || Object.keys(table).length > 0;
+  const hasOddities = shape.totals !== undefined || shape.comment !== 0 || shape.doubts.length > 0;
+  if (hasOptions || hasOddities || shape.fields < 2) return undefined;
+  const schema = like?.schema;
+  const at = schema ? laterLabel(probe, schema, options) : trainingLabel(shape, options);
+  return shape.texts.every((field) => field === at) ? at : undefined;
+}
+
+/** The columns of a table of plain numbers. `label`: the column of the label; −1: none. */
+export function plainColumns(probe: Probe, label: number, options: SamplesOptions): TableReading {
+  const { like, labels = 'class', coded = false } = options;
+  const { hasHeader, fields } = shapeOf(probe);
+  const columns = namedColumns(shapeOf(probe));
+  const placeAt = (at: number) => placeOf(columns[at]!);
+  const positions = upTo(fields).filter((at) => at !== label);
+  const featureFields = positions.slice(0, like?.columns);
+  const schema: Schema = like?.schema ?? {
+    named: hasHeader,
+    fields,
+    leftOut: [],
+    decimal: '.',
+    dayFirst: true,
+    label: label < 0 ? null : placeAt(label),
+    features: featureFields.map((at, to) => {
+      const mean = coded === false && { mean: 0 };
+      return { kind: 'number', ...placeAt(at), to, ...mean, form: { decimal: '.' } };
+    }),
+  };
+  const isLabelled = label >= 0 && labels !== 'none';
+  const placing = {
+    features: schema.features.map((feature, i) => ({ feature, field: featureFields[i]! })),
+    label: isLabelled ? { at: label, kind: labels, form: {}, everyText: false } : undefined,
+    habits: schema,
+    texts: new Map(),
+    codes: [],
+  };
+  const surplus = positions.length - featureFields.length;
+  const doubts = [
+    `${surplus} columns beyond the training data's ${featureFields.length} were left out`,
+  ];
+  return { schema, placing, notes: [], doubts: surplus > 0 ? doubts : [], plain: { label } };
+}
+
+/** The columns for a model without a schema, by position. @throws ERR_DATA for a file with too few columns */
+export function columnsByPlace(
+  probe: Probe,
+  { columns }: Pick<SamplesFacts, 'columns'>,
+  options: SamplesOptions,
+): TableReading {
+  requireStorage(probe.path, false, options);
+  const shape = shapeOf(probe);
+  const last = shape.fields === columns ? -1 : shape.fields - 1;
+  const at = namedLabel(shape, options) ?? last;
+  const features = shape.fields - (at < 0 ? 0 : 1);
+  if (features >= columns) return plainColumns(probe, at, options);
+  const rule = `the training data has ${columns} feature columns`;
+  const found = `${features} feature columns`;
+  throw errorAt(probe.path, probe.dataLine, 1, rule, found);
+}

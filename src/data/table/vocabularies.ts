@@ -1,0 +1,71 @@
+// Vocabularies of a table's text columns, and the word tables that their cells are encoded with.
+import { refuse, SystemError } from '../../base/errors.ts';
+import { numberWords, openLexicon } from '../corpus/lexicon.ts';
+import { where } from '../lists.ts';
+import { parseFiles } from '../load/files.ts';
+import type { TableOptions } from '../load/sample-options.ts';
+import type { Session } from '../load/session.ts';
+import { fieldName } from '../parse/codes.ts';
+import { CUT } from '../parse/cut-words.ts';
+import type { Probes } from '../probe/shapes.ts';
+import type { ExaminedTable } from './examine.ts';
+import type { Numbering } from './plan.ts';
+import { plansOf, shapeOf } from './profile.ts';
+import type { WordsColumn } from './schema.ts';
+
+/** Inverse document frequency, ln((1 + rows) / documents), to six digits. It is near 0 for a word in every row. */
+const rarityOf = (documents: number, rows: number) =>
+  Number(Math.log((1 + rows) / documents).toPrecision(6));
+
+/** The word table of a known vocabulary. */
+export async function lexiconOf(
+  session: Session,
+  probes: Probes,
+  known: readonly string[],
+): Promise<Numbering> {
+  const { table, stops } = await openLexicon(session, probes, { known, numbers: true });
+  return { table, map: 0, shift: stops };
+}
+
+/**
+ * Builds the vocabulary of each text column, the words that occur in several rows, and its word table.
+ * @throws ERR_CONFIG for options about words if the table has no text column
+ */
+export async function learnWords(
+  session: Session,
+  probes: Probes,
+  { columns, judged }: ExaminedTable,
+  { tfIdf, phrases: pairs = false }: TableOptions,
+) {
+  const fields = where(columns, ({ at }) => judged.get(at)?.kind === 'words');
+  const wordOption = tfIdf === true ? '--tf-idf' : pairs ? '--phrases' : undefined;
+  if (fields.length === 0 && wordOption !== undefined) {
+    refuse(`${wordOption} is about words, and no column of texts was named: --text names them`);
+  }
+  const words = new Map<number, Pick<WordsColumn, 'words' | 'rarity' | 'cut'>>();
+  const lexicons = new Map<number, Numbering>();
+  const [first] = probes;
+  const rows = columns[0]?.rows ?? 0;
+  const alone = session.world.size === 1 || session.whole;
+  for (const field of fields) {
+    const lexicon = await openLexicon(session, probes, { known: [], pairs, numbers: true });
+    const { table } = lexicon;
+    const plans = plansOf(probes, (form) => ({ kind: 'words', ...form, field, table }));
+    const { notes } = await parseFiles(session, plans, alone ? 'whole' : 'shared');
+    const counted = { path: first.path, documents: rows, blocks: [], alone };
+    const { vocabulary, documentsWith, map, shift } = await numberWords(session, lexicon, counted);
+    if (vocabulary.length === 0) {
+      const rule = `column ${fieldName(shapeOf(first), field)} has no word that two rows have`;
+      throw new SystemError('ERR_DATA', `${first.path}: ${rule}; leave it out with --drop`);
+    }
+    const rarity = documentsWith.map((n) => rarityOf(n, rows));
+    const cut = (notes & CUT) !== 0 && { cut: true as const };
+    words.set(field, { words: vocabulary, ...(tfIdf && { rarity }), ...cut });
+    // A host that read only its share has an incomplete table, so build one from the full vocabulary.
+    lexicons.set(
+      field,
+      alone ? { table, map, shift } : await lexiconOf(session, probes, vocabulary),
+    );
+  }
+  return { words, lexicons };
+}
