@@ -12,7 +12,7 @@ import { textColumn } from './open/parts.ts';
 import { cellName, ownColumns, type Schema } from './table/schema.ts';
 import type { Format, Probe } from './probe/shapes.ts';
 import type { SamplesOptions, LoadedSamples } from './load/sample-options.ts';
-import type { Arrays } from './tasks.ts';
+import type { IdxArrays } from './tasks.ts';
 import { sumOf } from './lists.ts';
 import { tellIdle } from './open/look.ts';
 
@@ -59,7 +59,7 @@ async function arraysIn(
   { files }: Session,
   paths: readonly string[],
   { format = 'idx', like }: SamplesOptions,
-): Promise<Arrays | undefined> {
+): Promise<IdxArrays | undefined> {
   if (format !== 'idx' || like?.schema !== undefined) return undefined;
   if (like !== undefined) return 'all';
   const [, labels] = paths;

@@ -8,7 +8,14 @@
 //   images   rows of an idx file   ------>    a block in the arena
 //   measure  files of images       ------>    their sizes
 //   decode   files of images       ------>    rows in the arena
-//   steps    kernels to call       ------>    done
+//   lexicon  rules for words       ------>    a table of words
+//   known    texts and values      ------>    a table that maps cells to values
+//   ids      ids of users or items ------>    a table of ids, and the entry of each
+//   steps    kernels to call       ------>    their return values
+//   pairs    ratings               ------>    ratings without repeated pairs
+//   rows     entries of each row   ------>    blocks of rows
+//
+// All tasks and their results are listed first. Their types follow in the same order.
 import type { Range } from '../base/ranges.ts';
 import type { Rules } from './parse/rules.ts';
 import type { FileForm, Probe, MtxShape } from './probe/shapes.ts';
@@ -22,7 +29,56 @@ import type { NamedArguments, KernelName } from '../memory/signatures.ts';
 import type { Paired, Pairs } from './pairs.ts';
 import { readerArguments } from '../memory/reader-arguments.ts';
 
-/** Cells of a load's control words, shared with its tasks. */
+export type LoaderTask =
+  | ProbeTask
+  | OpenTask
+  | ParseTask
+  | ImagesTask
+  | MeasureTask
+  | DecodeTask
+  | LexiconTask
+  | KnownTask
+  | IdsTask
+  | StepsTask
+  | PairsTask
+  | RowsTask;
+
+/** Results by the kind of their task. */
+type Results = {
+  readonly probe:
+    | { readonly kind: 'probe'; readonly probe: Probe }
+    /** A file that an `open` task must unwrap before it can be parsed. */
+    | ({ readonly kind: 'wrapped' } & Wrapped);
+  readonly open: Opened;
+  readonly parse: ParseResult;
+  /** Offset of the rows; 0 if the file ends before them. */
+  readonly images: number;
+  /** The shape of each file; null for a file that is not an image. */
+  readonly measure: readonly (ImageShape | null)[];
+  /** For each file, why it could not be decoded; '' on success. */
+  readonly decode: readonly string[];
+  /** Addresses of the tables. `entries`: offset of an i32 for each line, its entry in the table. */
+  readonly lexicon: number;
+  readonly known: number;
+  readonly ids: { readonly table: number; readonly entries: number };
+  /** Return values of the steps; 0 for a step that returns nothing. */
+  readonly steps: readonly number[];
+  readonly pairs: Paired | 'refused';
+  readonly rows: readonly Readonly<Record<'rows' | 'first' | 'nonzeros' | 'rowStart', number>>[];
+};
+
+/** An error without a line and column: an unreadable file, full memory. */
+export type Failure = {
+  readonly kind: 'failure';
+  readonly code: ErrorCode;
+  readonly message: string;
+  readonly stack?: string;
+};
+
+export type ResultOf<T extends LoaderTask> = Results[T['kind']];
+export type LoaderResult = Results[LoaderTask['kind']] | Failure;
+
+/** Cells of a load's control words, which its tasks get as `control`. */
 export const controlCell = {
   /** 1: stop, the result is not wanted any more. */
   cancel: 0,
@@ -33,22 +89,13 @@ export const controlCell = {
 export const PROGRESS_CELL = 1;
 export const CONTROL_BYTES = 16;
 
-export type Source = {
-  readonly path: string;
-  /** Its text, if a program has it in memory: there is no file then. */
-  readonly text?: SharedArrayBuffer | undefined;
-  /** First byte of the data, after any headers: always the start of a line. */
-  readonly dataAt: number;
-  /** First byte after the data: the start of a line, or the end of the file. */
-  readonly endsAt: number;
-  readonly chunkBytes: number;
-  /** Number of parts in which a chunk is read, one after the other. */
-  readonly parts?: number;
-  readonly control: SharedArrayBuffer;
-  /** One i32: bits of oddities in its text that parsers cannot read (open/oddities.ts). */
-  readonly odd?: SharedArrayBuffer;
-};
+/**
+ * Which NumPy arrays become idx files. `images`: only arrays with three or more dimensions; the others become tables.
+ * `all`: every array, as when the labels are in a separate file.
+ */
+export type IdxArrays = 'images' | 'all';
 
+/** Finds the format of a file from its first bytes. The optional fields are hints from options and training data. */
 export type ProbeTask = FileForm & {
   readonly kind: 'probe';
   readonly path: string;
@@ -64,7 +111,7 @@ export type ProbeTask = FileForm & {
   readonly encoding?: string | undefined;
   readonly purpose: 'samples' | 'ratings' | 'corpus';
   /** Which NumPy arrays become idx files instead of tables. */
-  readonly arrays?: Arrays | undefined;
+  readonly arrays?: IdxArrays | undefined;
   /** Names of columns that a header line would probably have. */
   readonly names?: readonly string[] | undefined;
   /** The training data had no names of columns. */
@@ -80,7 +127,7 @@ export type ProbeTask = FileForm & {
   readonly counts?: boolean | undefined;
 };
 
-/** Recognised by the first bytes of a file, never by its name. */
+/** The reason why a file must be opened before it is parsed. It is recognised by the first bytes, never by the name. */
 export type Wrapping =
   /** Text with oddities (oddities.ts), or in an encoding that was named. */
   | 'text'
@@ -98,9 +145,6 @@ export type Wrapping =
   /** Lines of text that begin with their labels, as in fastText: __label__x. */
   | 'labelled';
 
-/** A guess that is reported to the user. `doubt` is true if another guess would have been plausible. */
-export type Note = { readonly text: string; readonly doubt: boolean };
-
 /** Instructions for opening a file before a parser reads it. */
 export type Wrapped = {
   readonly wrapping: Wrapping;
@@ -117,12 +161,6 @@ export type Wrapped = {
   };
 };
 
-/**
- * Which NumPy arrays become idx files. `images`: only arrays with three or more dimensions; the others become tables.
- * `all`: every array, as when the labels are in a separate file.
- */
-export type Arrays = 'images' | 'all';
-
 /** The user's options for opening files. */
 export type Opening = {
   /** Encoding of text that is not UTF-8; detected when absent. */
@@ -131,10 +169,11 @@ export type Opening = {
   readonly sheet?: string | undefined;
 };
 
+/** Unwraps a file into another one that parsers can read. */
 export type OpenTask = Wrapped &
   Opening & {
     readonly kind: 'open';
-    readonly arrays?: Arrays | undefined;
+    readonly arrays?: IdxArrays | undefined;
     /** What the file is read as: samples, ratings or a corpus. */
     readonly purpose?: string | undefined;
     /** The file's name in messages. `place` is where it is on disk. */
@@ -145,7 +184,10 @@ export type OpenTask = Wrapped &
     readonly control: SharedArrayBuffer;
   };
 
-/** The result: the bytes of another file, plain text, or a table as comma-separated values. */
+/** A guess that is reported to the user. `doubt` is true if another guess would have been plausible. */
+export type Note = { readonly text: string; readonly doubt: boolean };
+
+/** The result of an `open` task: the bytes of another file, plain text, or a table as comma-separated values. */
 export type Opened = {
   readonly content: 'bytes' | 'text' | 'table';
   /** For a table: true if its first line has the names of the columns. */
@@ -155,8 +197,25 @@ export type Opened = {
   readonly notes: readonly Note[];
 };
 
+/** The part of a file that has its data, which is read in chunks. */
+export type Source = {
+  readonly path: string;
+  /** Its text, if a program has it in memory: there is no file then. */
+  readonly text?: SharedArrayBuffer | undefined;
+  /** First byte of the data, after any headers: always the start of a line. */
+  readonly dataAt: number;
+  /** First byte after the data: the start of a line, or the end of the file. */
+  readonly endsAt: number;
+  readonly chunkBytes: number;
+  /** Number of parts in which a chunk is read, one after the other. */
+  readonly parts?: number;
+  readonly control: SharedArrayBuffer;
+  /** One i32: bits of oddities in its text that parsers cannot read (open/oddities.ts). */
+  readonly odd?: SharedArrayBuffer;
+};
+
 /** Some arguments of the kernel that fills a sink. */
-type Arguments<K extends KernelName, Name extends keyof NamedArguments<K>> = Pick<
+type SinkArguments<K extends KernelName, Name extends keyof NamedArguments<K>> = Pick<
   NamedArguments<K>,
   Name
 >;
@@ -167,14 +226,14 @@ export type Sink =
   /** Only counted: lines, rows, whether all fit u8. */
   | { readonly kind: 'none' }
   /** Entries per row, rows × i32. */
-  | ({ readonly kind: 'count' } & Arguments<'csr_count_entries', 'counts' | 'rows' | 'columns'>)
+  | ({ readonly kind: 'count' } & SinkArguments<'csr_count_entries', 'counts' | 'rows' | 'columns'>)
   /** Entries into rows that were counted. */
   | ({ readonly kind: 'scatter' } & Omit<
       NamedArguments<'csr_scatter'>,
       'n' | 'base' | 'row' | 'column' | 'x'
     >)
   /** Writes entries that are sorted by row to the task's spill file. `first` is the index of the first entry. */
-  | ({ readonly kind: 'entries'; readonly first: number } & Arguments<
+  | ({ readonly kind: 'entries'; readonly first: number } & SinkArguments<
       'csr_scatter',
       'index' | 'value'
     >)
@@ -185,6 +244,7 @@ export type Sink =
   | ({ readonly kind: 'columns' } & Pick<MtxShape, 'mirror'> &
       Omit<NamedArguments<'f32_columns_to_rows'>, 'n' | 'from'>);
 
+/** Parses one chunk of a file. */
 export type ParseTask = {
   readonly kind: 'parse';
   readonly source: Source;
@@ -198,7 +258,85 @@ export type ParseTask = {
   readonly spill?: SpillFile | undefined;
 };
 
-/** Some rows of an idx file. */
+/**
+ * The distinct labels of a block. `texts` has them in index order, one per line; no label contains a line feed.
+ * `places` has the line (as in a violation) and the column of each label's first occurrence. This is one string and one
+ * array, because thousands of small objects per block would stall the receiving thread.
+ */
+export type BlockLabels = { readonly texts: string; readonly places: Int32Array };
+
+export function labelTexts({ texts, places }: BlockLabels): string[] {
+  return places.length === 0 ? [] : texts.split('\n');
+}
+
+/** Facts of the columns of some lines (table/records.ts), and their texts. */
+export type ChunkProfile = {
+  readonly facts: Uint8Array;
+  /** Distinct texts, one per line. `places` has each text's column, and its count in that column. */
+  readonly texts: string;
+  readonly places: Int32Array;
+  /** By column, the first text that is not a number, and its line as in a violation. */
+  readonly odds: Map<number, { readonly line: number; readonly text: string }>;
+};
+
+/** Cells that a record of the plan could not read: their number, and the first one. */
+export type UnreadCells = {
+  readonly record: number;
+  readonly cells: number;
+  readonly line: number;
+  readonly text: string;
+};
+
+/** Outcome of reading the cells of a chunk. */
+export type Tallies = {
+  /** For each record of the plan: the sum of its numbers, how many there are, and the least and the largest. */
+  readonly numbers: Float64Array;
+  readonly unread: readonly UnreadCells[];
+};
+
+/** One parsed block. Ratings use target for users, index for items, value for ratings and x for times. */
+export type Piece = SampleBlock & {
+  /** False: its values were not kept, and its offsets are 0. */
+  readonly kept: boolean;
+  readonly storage: 'u8' | 'f32' | 'csr' | 'triples';
+  readonly labels: BlockLabels;
+  readonly lowest: number;
+  readonly highest: number;
+  readonly lowestItem: number;
+  readonly highestItem: number;
+  readonly sum: number;
+  readonly minimum: number;
+  readonly maximum: number;
+  /** For documents. `names`: one per line. `dates`: offset of rows × f32 years, or 0 if there are none. */
+  readonly names: string;
+  readonly dates: number;
+  /** For samples: the names of their groups, by line. */
+  readonly groups: string;
+  /** For a table: facts about its columns, or the outcome of reading their cells. */
+  readonly profile?: ChunkProfile;
+  readonly tallies?: Tallies;
+};
+
+export type ParseResult = {
+  readonly kind: 'parsed';
+  readonly lines: number;
+  readonly rows: number;
+  readonly dropped: number;
+  /** Rows of a table that are left out for missing cells. */
+  readonly broken: number;
+  /** Number of rows that mirror an entry of the file. */
+  readonly mirrored: number;
+  /** Bit flags, defined by the kernel, for the kinds of cells that were not read literally. */
+  readonly notes: number;
+  /** Every value is an integer in 0..255. */
+  readonly bytesOnly: boolean;
+  readonly pieces: readonly Piece[];
+  /** Ratings: the first of the lines that were left out. */
+  readonly left?: Violation;
+  readonly violation?: Violation;
+};
+
+/** Reads some rows of an idx file. */
 export type ImagesTask = {
   readonly kind: 'images';
   readonly source: Source;
@@ -302,129 +440,3 @@ export type RowsTask = {
   readonly blockRows: number;
   readonly blockEntries: number;
 };
-
-export type LoaderTask =
-  | ProbeTask
-  | ParseTask
-  | ImagesTask
-  | MeasureTask
-  | DecodeTask
-  | StepsTask
-  | PairsTask
-  | RowsTask
-  | LexiconTask
-  | KnownTask
-  | IdsTask
-  | OpenTask;
-
-/**
- * The distinct labels of a block. `texts` has them in index order, one per line; no label contains a line feed.
- * `places` has the line (as in a violation) and the column of each label's first occurrence. This is one string and one
- * array, because thousands of small objects per block would stall the receiving thread.
- */
-export type Labels = { readonly texts: string; readonly places: Int32Array };
-
-export function labelTexts({ texts, places }: Labels): string[] {
-  return places.length === 0 ? [] : texts.split('\n');
-}
-
-/** One parsed block. Ratings use target for users, index for items, value for ratings and x for times. */
-export type Piece = SampleBlock & {
-  /** False: its values were not kept, and its offsets are 0. */
-  readonly kept: boolean;
-  readonly storage: 'u8' | 'f32' | 'csr' | 'triples';
-  readonly labels: Labels;
-  readonly lowest: number;
-  readonly highest: number;
-  readonly lowestItem: number;
-  readonly highestItem: number;
-  readonly sum: number;
-  readonly minimum: number;
-  readonly maximum: number;
-  /** For documents. `names`: one per line. `dates`: offset of rows × f32 years, or 0 if there are none. */
-  readonly names: string;
-  readonly dates: number;
-  /** For samples: the names of their groups, by line. */
-  readonly groups: string;
-  /** For a table: facts about its columns, or the outcome of reading their cells. */
-  readonly profile?: ChunkProfile;
-  readonly tallies?: Tallies;
-};
-
-/** Facts of the columns of some lines (table/records.ts), and their texts. */
-export type ChunkProfile = {
-  readonly facts: Uint8Array;
-  /** Distinct texts, one per line. `places` has each text's column, and its count in that column. */
-  readonly texts: string;
-  readonly places: Int32Array;
-  /** By column, the first text that is not a number, and its line as in a violation. */
-  readonly odds: Map<number, { readonly line: number; readonly text: string }>;
-};
-
-/** Outcome of reading the cells of a chunk. */
-export type Tallies = {
-  /** For each record of the plan: the sum of its numbers, how many there are, and the least and the largest. */
-  readonly numbers: Float64Array;
-  readonly unread: readonly UnreadCells[];
-};
-
-/** Cells that a record of the plan could not read: their number, and the first one. */
-export type UnreadCells = {
-  readonly record: number;
-  readonly cells: number;
-  readonly line: number;
-  readonly text: string;
-};
-
-export type ParseResult = {
-  readonly kind: 'parsed';
-  readonly lines: number;
-  readonly rows: number;
-  readonly dropped: number;
-  /** Rows of a table that are left out for missing cells. */
-  readonly broken: number;
-  /** Number of rows that mirror an entry of the file. */
-  readonly mirrored: number;
-  /** Bit flags, defined by the kernel, for the kinds of cells that were not read literally. */
-  readonly notes: number;
-  /** Every value is an integer in 0..255. */
-  readonly bytesOnly: boolean;
-  readonly pieces: readonly Piece[];
-  /** Ratings: the first of the lines that were left out. */
-  readonly left?: Violation;
-  readonly violation?: Violation;
-};
-/** An error without a line and column: an unreadable file, full memory. */
-export type Failure = {
-  readonly kind: 'failure';
-  readonly code: ErrorCode;
-  readonly message: string;
-  readonly stack?: string;
-};
-
-/** Answers by the kind of their task. */
-type Results = {
-  readonly probe:
-    | { readonly kind: 'probe'; readonly probe: Probe }
-    /** A file that an `open` task must unwrap before it can be parsed. */
-    | ({ readonly kind: 'wrapped' } & Wrapped);
-  readonly open: Opened;
-  readonly parse: ParseResult;
-  /** Offset of the rows; 0 if the file ends before them. */
-  readonly images: number;
-  /** The shape of each file; null for a file that is not an image. */
-  readonly measure: readonly (ImageShape | null)[];
-  /** For each file, why it could not be decoded; '' on success. */
-  readonly decode: readonly string[];
-  readonly rows: readonly Readonly<Record<'rows' | 'first' | 'nonzeros' | 'rowStart', number>>[];
-  /** Return values of the steps; 0 for a step that returns nothing. */
-  readonly steps: readonly number[];
-  readonly pairs: Paired | 'refused';
-  /** Addresses of the tables. `entries`: offset of an i32 for each line, its entry in the table. */
-  readonly lexicon: number;
-  readonly known: number;
-  readonly ids: { readonly table: number; readonly entries: number };
-};
-
-export type ResultOf<T extends LoaderTask> = Results[T['kind']];
-export type LoaderResult = Results[LoaderTask['kind']] | Failure;

@@ -5,7 +5,7 @@ import { assert } from '../../base/assert.ts';
 import { code, type Violation } from './codes.ts';
 import { call, LABEL_ENTRIES, LABEL_ENTRY_BYTES, type LoaderThread } from './thread.ts';
 import type { KernelName, NamedArguments } from '../../memory/signatures.ts';
-import type { Labels, ParseResult, ParseTask, Piece } from '../tasks.ts';
+import type { BlockLabels, ParseResult, ParseTask, Piece } from '../tasks.ts';
 import type { Profile } from './profile.ts';
 import { denseBlock } from '../dataset.ts';
 import { readAddress } from '../../memory/address.ts';
@@ -135,7 +135,7 @@ export function violationOf(lines: Lines, own: Pick<Violation, 'code' | 'line'>)
 }
 
 /** The kernel's label table as texts. */
-export function readLabels(lines: Lines): Labels {
+export function readLabels(lines: Lines): BlockLabels {
   const { u32, labels, bytes, scratch } = lines.thread;
   const keepsQuotes = ['csv', 'libsvm'].includes(lines.task.rules.kind);
   const count = u32[labels / 4] ?? 0;
