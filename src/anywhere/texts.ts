@@ -90,7 +90,7 @@ export function medlda(saved: SavedModel): RowModel {
       return classes[scores.indexOf(Math.max(...scores))]!;
     },
     probabilities() {
-      const rule = 'what medlda compares classes by is no probability';
+      const rule = 'medlda has class scores, not probabilities';
       throw new SystemError('ERR_CONFIG', `${rule}: use predict`);
     },
   };

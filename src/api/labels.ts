@@ -47,7 +47,7 @@ export function labelled(X: Numbers, y: Labels, labels: 'class' | 'number'): Lab
     rows.push(i);
   }
   if (rows.length === count) return { X, y, notes: [] };
-  if (rows.length === 0) throw configError('y must have labels', `${count} that say there is none`);
+  if (rows.length === 0) throw configError('y must have labels', `only missing values (${count})`);
   // Checked before rows are left out, so that messages have the caller's row numbers.
   checkNumbers(X);
   const left = count - rows.length;

@@ -70,7 +70,10 @@ export async function onImage<T>(
   const name = nameOf(file) ?? NAMELESS;
   const bytes = await bytesOf(file);
   if (!isImage(bytes)) {
-    throw new SystemError('ERR_DATA', `${name}: this is no image that is read (${imageFormats})`);
+    throw new SystemError(
+      'ERR_DATA',
+      `${name}: not an image in a supported format (${imageFormats})`,
+    );
   }
   const shared = new SharedArrayBuffer(bytes.length);
   new Uint8Array(shared).set(bytes);

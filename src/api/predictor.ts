@@ -147,7 +147,7 @@ export class Predictor<P> {
     const { fitted } = this;
     const { codes: coding } = this.#model;
     if (coding === undefined)
-      throw new SystemError('ERR_CONFIG', `${fitted.model} has no way back from its codes`);
+      throw new SystemError('ERR_CONFIG', `${fitted.model} cannot reconstruct rows from codes`);
     const { of, restore } = coding;
     const { columns } = of(fitted.facts);
     const like = { storage: 'f32', columns, base: 0, classes: [], scale: 1 } as const;

@@ -2,7 +2,7 @@
 import { addressSpaceRemedy } from './address-space.ts';
 
 export const threadsRemedy =
-  'there may be no more processes and threads: raise ulimit -u, or pids.max of the container, or use fewer --threads';
+  'the limit on processes and threads may have been reached: raise ulimit -u, or pids.max of the container, or use fewer --threads';
 
 const remedies: readonly (readonly [RegExp, string])[] = [
   [/\bE[MN]FILE\b/, 'this process has too many open files: raise ulimit -n'],

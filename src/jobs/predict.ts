@@ -182,7 +182,7 @@ async function writePage(
 ): Promise<void> {
   const what = `--page ${file}`;
   if (drawn === undefined) {
-    const rule = `${what} shows predicted classes and numbers, which ${model} has none of here`;
+    const rule = `${what} needs predicted classes or numbers, and ${model} gives neither here`;
     throw new SystemError('ERR_CONFIG', `${rule}\nleave --page out`);
   }
   const about = `${basename(modelDirectory)} (${model}) on ${data.map((path) => basename(path)).join(', ')}`;

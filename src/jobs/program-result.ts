@@ -119,7 +119,7 @@ export function remarkOnLabels(
     const what = `the labels are ${classes.length} different numbers, each read as a class`;
     warn(`${what}\nfor numbers to predict the program needs labels: 'number'`);
   } else if (declared === undefined && areRenumbered(classes)) {
-    const what = `y is the number of a class, from 0 on: 0 for the label ${classes[0]}`;
+    const what = `y is the class index, from 0: the label ${classes[0]} becomes 0`;
     warn(`${what}\nfor the label itself write labels: 'number', for classes labels: 'class'`);
   }
 }

@@ -150,7 +150,7 @@ async function simulatePolicy(
   const jobs = hosts.map((host, rank) => trainJob(train, told(host, rank)));
   const [done] = await allDone(jobs);
   if (done === undefined || runs.length === 0) {
-    const rule = `a simulation is of programs that run over all hosts, and ${train.model} does not`;
+    const rule = `simulate needs a model that trains on all hosts, and ${train.model} does not`;
     throw new SystemError('ERR_CONFIG', `${rule}\ntrain mlr or mf`);
   }
   return { done, run: joinRuns(runs), passes, objectives, scheduled };

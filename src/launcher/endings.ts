@@ -59,6 +59,6 @@ export const modelText = (saved: string | undefined) =>
 /** Turns the fault of a stop request into a remark, for a run that still finished its pass and has a result. */
 export function remarkOn({ code, message }: Fault) {
   const [first = ''] = message.split('\n');
-  const said = `${first.replace(notSaved, '')}; the result is that of the end of its pass`;
+  const said = `${first.replace(notSaved, '')}; the result is from the end of the last pass`;
   return { kind: 'remark', fault: { code, message: said } } as const;
 }

@@ -86,7 +86,7 @@ function plainLine([first, ...settings]: readonly [Word, ...Word[]]): HostSpec {
   for (const word of settings) {
     // max_slots limits Open MPI's processes on a host. It is ignored here: each host is one process.
     const [, key = '', value = ''] = /^(slots|max[_-]slots)=(.*)$/.exec(word.text) ?? [];
-    if (key === '') throw refuse(word, 'after the name stands slots=N or nothing');
+    if (key === '') throw refuse(word, 'only slots=N may follow the name');
     if (values.has(key)) throw refuse(word, `${key} must be given once`);
     const count = slotsOf(value);
     if (count === undefined) throw refuse(word, slotsRule);

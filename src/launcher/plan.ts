@@ -75,7 +75,7 @@ export function planHosts(
   const far = ranks.find(({ host }) => !isLoopback(host) && host !== ownName);
   const near = ranks.find(({ host }) => isLoopback(host));
   if (far !== undefined && near !== undefined) {
-    const rule = `${far.host} cannot reach ${near.host}, which is another machine everywhere`;
+    const rule = `${far.host} cannot reach ${near.host}: on each machine that name means the machine itself`;
     throw new SystemError('ERR_CONFIG', `${rule}\nname this machine as ${far.host} knows it`);
   }
   const alone = ranks.every(({ ssh }) => ssh === undefined);

@@ -129,7 +129,7 @@ export class RestartMachine {
       this.#before = here;
       const isSame = before?.member === here.member && before?.clock === here.clock;
       if (before && isSame && loss.isOwn) {
-        return '\nit ended so before the restart, too: another one would not help';
+        return '\nit failed in the same way before the restart, so another restart would not help';
       }
       if (this.#restarts === restartsMax)
         return `\nit is lost after ${restartsMax} ${restartsMax === 1 ? 'restart' : 'restarts'}`;

@@ -116,7 +116,7 @@ export function openArena(memory: WebAssembly.Memory, layout: Layout, initialize
     return new SystemError(
       'ERR_LIMIT',
       `the host's memory is full: ${want} MiB wanted, ${had}; use less data, fewer features or a smaller rank\n` +
-        'if the rows take it, --spill DIR keeps those of many models on disk',
+        'if the rows fill it, --spill DIR keeps them on disk (many models support it)',
       { wantedBytes: layout.bytes - left + bytes },
     );
   };

@@ -74,7 +74,7 @@ ${tableOf('Time', timeHeads(profile), timeCells(profile))}</section>
 ${tableOf('Kernels', kernelHeads, kernelCells(profile))}</section>
 </div>
 <h2>Threads in time</h2>
-<p class="note">What stood on top of each stack. A name opens all of its stacks; all lanes zoom together.</p>
+<p class="note">Each lane shows the function that was running. Click a thread's name for its full stacks; all lanes zoom together.</p>
 <div id="lanes"></div>
 </main>
 <noscript><p>Stacks are drawn by a script; scripts are turned off in this browser.</p></noscript>

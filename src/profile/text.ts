@@ -64,7 +64,7 @@ const aboveShare = 1.2;
 function limitText({ share, by }: Limit): string {
   if (share < nearShare) return 'under 1 %';
   if (share <= aboveShare) return `${Math.round(100 * share)} % ${by}`;
-  return by === 'arithmetic' ? 'above: skips zeros' : 'above: in caches';
+  return by === 'arithmetic' ? 'over 100 %: skips zeros' : 'over 100 %: in caches';
 }
 
 const cells = ({ name, own, calls, seconds, share, cost }: KernelRow): readonly string[] => [

@@ -86,7 +86,7 @@ function functionProblem(program: Exports, name: string): string | undefined {
   if (kind === undefined || (name === 'load' && isGenerator(value))) return undefined;
   const remedy =
     kind === 'async'
-      ? 'nothing in a program waits: load files at the top of the module, with await'
+      ? "a program's functions are synchronous: load files at the top of the module, with await"
       : 'write it without the *';
   return `${name} must return its result at once, and it is ${kind}\n${remedy}`;
 }
@@ -183,7 +183,8 @@ export function programOf(loaded: object, path: string): CheckedModule {
 export function atOnce<T>(value: T, name: string): T {
   if (!isPromise(value)) return value;
   const rule = `${name} must return its result at once, and it returned a promise`;
-  const remedy = 'nothing in a program waits: load files at the top of the module, with await';
+  const remedy =
+    "a program's functions are synchronous: load files at the top of the module, with await";
   throw new SystemError('ERR_PROGRAM', `${rule}\n${remedy}`);
 }
 

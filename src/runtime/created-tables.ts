@@ -102,7 +102,7 @@ export function openCreatedTables(stage: Ground) {
     // or is found here.
     for (let worker = 0; worker < plan.workers; worker++) {
       if (control.clock(worker) <= clock) continue;
-      throw misuse(spec.name, `worker ${worker} has finished clock ${clock} without`);
+      throw misuse(spec.name, `worker ${worker} finished clock ${clock} without calling it`);
     }
     control.wake();
     return index;
@@ -150,7 +150,7 @@ export function openCreatedTables(stage: Ground) {
         if (directory.clockOf(index) < clock) break;
         if (directory.clockOf(index) > clock || directory.hasCalled(index, thread)) continue;
         const { spec } = entryAt(stage, index);
-        throw misuse(spec.name, `worker ${thread} has finished clock ${clock} without`);
+        throw misuse(spec.name, `worker ${thread} finished clock ${clock} without calling it`);
       }
     },
   };

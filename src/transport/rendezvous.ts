@@ -56,10 +56,10 @@ const isText = (value: unknown): value is string => typeof value === 'string' &&
 export function parseMember(header: unknown): Member | string {
   if (typeof header !== 'object' || header === null) return 'it is not a map';
   const { rank, threads, incarnation, host, port } = header as Record<string, unknown>;
-  if (!isCount(rank, limits.hostsMax - 1)) return 'the rank is no rank';
-  if (!isCount(threads, limits.workersMax)) return 'the number of threads is none';
-  if (!isCount(incarnation, Number.MAX_SAFE_INTEGER)) return 'the incarnation is no integer';
-  if (!isText(host) || !isCount(port, 65535)) return 'the address is none';
+  if (!isCount(rank, limits.hostsMax - 1)) return 'the rank is invalid';
+  if (!isCount(threads, limits.workersMax)) return 'the number of threads is invalid';
+  if (!isCount(incarnation, Number.MAX_SAFE_INTEGER)) return 'the incarnation is invalid';
+  if (!isText(host) || !isCount(port, 65535)) return 'the address is invalid';
   return { rank, threads, incarnation, host, port };
 }
 
@@ -68,8 +68,8 @@ export function parseJoin(header: unknown): Join | string {
   const member = parseMember(header);
   if (typeof member === 'string') return member;
   const { size, version, runId } = header as Record<string, unknown>;
-  if (!isCount(size, limits.hostsMax)) return 'the number of hosts is none';
-  if (!isText(version) || !isText(runId)) return 'version or run is no text';
+  if (!isCount(size, limits.hostsMax)) return 'the number of hosts is invalid';
+  if (!isText(version) || !isText(runId)) return 'the version or run id is invalid';
   return { ...member, size, version, runId };
 }
 

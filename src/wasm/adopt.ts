@@ -148,7 +148,7 @@ export function adoptModule(bytes: Uint8Array, constants: Range): Uint8Array {
     throw refuse(rule, 'write what it calls into the kernel, and compile it without a library');
   }
   if (sections.some(({ id }) => id === ids.start)) {
-    const next = 'leave out constructors, and with clang --shared-memory';
+    const next = 'remove constructors; with clang, do not pass --shared-memory';
     throw refuse('it runs code when it is loaded, in each thread', next);
   }
   const refusal = refusalOf(readModule(bytes), read, constants);

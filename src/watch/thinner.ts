@@ -36,7 +36,7 @@ export class Thinner {
     if (this.#characters > limits.logTextMax) return [];
     this.#characters += JSON.stringify(line).length;
     if (this.#characters <= limits.logTextMax) return [line];
-    const text = `the log has ${limits.logTextMax} characters of messages: it takes no more`;
+    const text = `the log has reached its limit of ${limits.logTextMax} characters of messages: further ones are dropped`;
     return [{ at: line.at, rank: line.rank, kind: 'warning', text }];
   }
 

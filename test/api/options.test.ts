@@ -115,7 +115,10 @@ test('messages spell options as the program does', () => {
 test('errors and notes reach a program in its spelling', async () => {
   const message = (body: () => Promise<unknown>) => body().then(() => 'nothing', String);
   const svm = await new Svm({ threads: 1 }).fit(X, y);
-  assert.match(await message(() => svm.predictProbabilities(X)), /which calibrationFolds: 5 does/);
+  assert.match(
+    await message(() => svm.predictProbabilities(X)),
+    /train it with calibrationFolds: 5/,
+  );
   assert.match(
     await message(() => new Svm({ threads: 1, calibrationFolds: 50 }).fit(X, y)),
     /^SystemError: calibrationFolds must be 0, or 2 to the number of rows/,

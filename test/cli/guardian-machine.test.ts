@@ -95,7 +95,7 @@ const endsAfter = (what: string) =>
 const at12 = 'while training, at clock 12 (pass 3 of 10, objective 0.5)';
 const unsaved = '; the model was not saved';
 const unscored = '; the model is saved in m, without its scores';
-const ended = '; the result is that of the end of its pass';
+const ended = '; the result is from the end of the last pass';
 const report = 'please report this with the command line that led to it';
 
 type Path = readonly [
@@ -481,7 +481,7 @@ const paths: readonly Path[] = [
     [gone(1, null, 'Error: EAGAIN')],
     [
       'failure 2 ERR_LIMIT the host process exited with code 1 while starting; it last wrote: Error: EAGAIN\n' +
-        'there may be no more processes and threads: raise ulimit -u, or pids.max of the container, or use fewer --threads',
+        'the limit on processes and threads may have been reached: raise ulimit -u, or pids.max of the container, or use fewer --threads',
       'exit 2',
     ],
   ],

@@ -36,7 +36,7 @@ test('evaluate --page has the scores of the terminal, and refuses models without
     assert.ok(plain.out.startsWith(title.replaceAll('\u00a0', ' ')), title);
     const other = await run('evaluate', place('groups'), place('a.csv'), '--page', place('b.html'));
     assert.is(other.code, 2);
-    assert.match(other.err, /ERR_CONFIG --page \S+ shows predicted classes and numbers/);
+    assert.match(other.err, /ERR_CONFIG --page \S+ needs predicted classes or numbers/);
     assert.not.ok(existsSync(place('b.html')));
   }));
 

@@ -167,11 +167,7 @@ const invalid: readonly (readonly [string, string, string])[] = [
     '--format must be one of libsvm, mtx, csv, ratings, idx, images, bow, lda-c, text, got "parquet"',
     trainHelp,
   ],
-  [
-    'train mlr a --every 5m',
-    '--every is of use with --checkpoint DIR alone',
-    'add --checkpoint DIR',
-  ],
+  ['train mlr a --every 5m', '--every needs --checkpoint DIR', 'add --checkpoint DIR'],
   [
     'train mlr a --checkpoint d --every soon',
     '--every must be a time such as 60s, 10m or 2h, got "soon"',
@@ -184,7 +180,7 @@ const invalid: readonly (readonly [string, string, string])[] = [
   ],
   [
     'train mlr a --delimiter 5',
-    '--delimiter must be one character that no number has, or tab, got "5"',
+    '--delimiter must be tab, or one character that cannot occur in a number or a word, got "5"',
     "for example --delimiter ';'",
   ],
   ['train mlr a --lambda -1', '--lambda must be a number >= 0, got "-1"', trainHelp],

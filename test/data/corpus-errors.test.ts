@@ -36,7 +36,7 @@ const cases: readonly Case[] = [
     'a count is a weight',
     '1:1\n2:1.5\n',
     '2:3',
-    'weights such as tf-idf are none',
+    'weights such as tf-idf are not counts',
     '"1.5"',
     libsvm,
   ],

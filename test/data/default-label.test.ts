@@ -85,8 +85,8 @@ const passed: readonly (readonly [header: string, label: string, why: RegExp, Sa
     ['w,year,id', 'w', /names the rows/],
     ['age,churn,event_id', 'churn', /names the rows/],
     ['age,w,city,notes', 'city', /so "city" is predicted/],
-    ['age,churn,w', 'churn', /is that of --weights/, { rowColumns: { weights: 'w' } }],
-    ['age,churn,w', 'churn', /is that of --drop/, { table: { drop: ['w'] } }],
+    ['age,churn,w', 'churn', /is used by --weights/, { rowColumns: { weights: 'w' } }],
+    ['age,churn,w', 'churn', /is used by --drop/, { table: { drop: ['w'] } }],
   ];
 
 for (const [header, label, why, options] of passed) {
@@ -125,7 +125,7 @@ test('a last column that may be an answer is predicted, whatever the others are 
   }
   for (const usual of ['churn', 'Attrition', 'Diagnosis']) {
     const { told } = await chosen(`${usual},age,price`);
-    assert.match(told, new RegExp(`is it "${usual}"\\? Then --label ${usual}`));
+    assert.match(told, new RegExp(`to predict "${usual}" instead, add --label ${usual}`));
   }
 });
 

@@ -75,8 +75,8 @@ test('documents: a cell that is no date or label counts as missing where nobody 
   assert.equal(seen(got).years, [2001, null, 2009]);
   assert.equal([got.classes, got.documents], [['a', 'b'], 3]);
   const said = got.warnings.join('\n');
-  assert.match(said, /"date".* no dates.*--date-column date/);
-  assert.match(said, /"label".* no label.*--label label/);
+  assert.match(said, /"date".* not dates.*--date-column date/);
+  assert.match(said, /"label".* not labels.*--label label/);
   await everyWay(text, (at, path) => corpusOf(at, [path], all));
   assert.match(
     await refused(text, { ...all, dateColumn: 'date' }),
@@ -217,7 +217,7 @@ test('tables of counts: weights and ragged lines are refused by line and column'
 test('texts: a corpus that keeps no word names the options that decide it', async () => {
   const one = await refused('the quick brown fox jumps\n', {});
   assert.match(one, /no word of the corpus is left; found 1 document, 4 tokens; --min-df \(2\)/);
-  assert.match(one, /this is one document/);
+  assert.match(one, /the input is a single document/);
   assert.match(
     await refused('a b\nof the\n', {}),
     /no words; .* --min-length \(2\) and --stop-words/,

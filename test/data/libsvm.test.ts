@@ -132,7 +132,7 @@ test('libsvm: several labels in a line are named as such, with sizes above them 
     const { message } = await failureOf(host(), () => samplesOf(host(), [path]));
     assert.match(
       message,
-      /^extreme:[23]:1: a line has one label .*several.* found "3,17,21" \(read as/,
+      /^extreme:[23]:1: a line must have one label, .*multi-label.* found "3,17,21" \(read as/,
     );
   }
 });

@@ -59,8 +59,11 @@ test('rows: a row that is used after its turn, or a wrong list of weights, is re
     const plain = { storage: 'f32' as const, scale: 1, values, targets, columns, classes: 3 };
     const own = sampleRows(arena, placeSamples(arena, plain), { first: 0, last: rows });
     const [first] = [...own];
-    assert.throws(() => first?.y, /a row is there in its own turn.*\ncopy what is to last/);
-    assert.throws(() => first?.dot(weights), /in its own turn/);
+    assert.throws(
+      () => first?.y,
+      /a row is valid only during its own iteration.*\ncopy what you need later/,
+    );
+    assert.throws(() => first?.dot(weights), /during its own iteration/);
     for (const row of own) {
       assert.throws(() => row.dot([1]), /dot takes a list of 37 numbers, one a column, got 1/);
       assert.throws(() => row.addTo([]), /addTo takes a list of 37 numbers/);

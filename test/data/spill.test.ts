@@ -103,7 +103,8 @@ test('spill: entries: out of order is refused where it stands, first violations 
       }
     }
   };
-  const order = /^bad:6:2: documents that are read into a file ascend; the one before is 3: sort/;
+  const order =
+    /^bad:6:2: document numbers must ascend when the data is kept on disk; the previous one is 3: sort/;
   await refused('4\n4\n3\n1 1 1\n3 1 1\n 2 1 1\n', order);
   await refused('4\n4\n4\n1 1 1\n3 1 1\n 2 1 1\n4 9 1\n', order);
   await refused('4\n4\n5\n1 1 1\n3 1 1\n\n4 1 -1\n2 1 1\n3 1 1\n', /^bad:7:5: a count must be/);

@@ -66,7 +66,7 @@ test('where another column is named as a label is, the last one is predicted wit
     const { warnings } = await read(lines(header), { labels: 'number', ...options });
     return warnings.map((text) => text.replace(/^.*?: /, ''));
   };
-  const question = 'the last column, "glu", is what to predict; is it "y"? Then --label y';
+  const question = 'predicting the last column, "glu"; to predict "y" instead, add --label y';
   assert.equal(await asked('y,age,glu'), [question]);
   assert.equal(await asked('y,age,glu', { label: 'glu' }), []);
   assert.equal(await asked('age,glu,y'), []);

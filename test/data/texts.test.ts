@@ -309,7 +309,7 @@ test('texts: a column named label with too many values is left out, unless an op
     assert.equal([got.documents, got.classes], [5000, []]);
     assert.ok(got.data.every(({ label }) => label === null));
     assert.equal(got.warnings, [
-      'column "label": more than 4096 values are no classes, and it is left out',
+      'column "label": left out, as more than 4096 different values are too many for classes',
     ]);
     const { message } = await failureOf(host(), () => read({ label: 'label' }));
     assert.match(message, /there are at most 4096 classes/);

@@ -67,10 +67,13 @@ test('a data error names the format that was assumed, what speaks for it, and ho
   const sparse = await samples('1 1:2\n2 1:3\n1 2:x\n');
   assert.match(
     sparse,
-    /found "x" \(read as libsvm, for 2 of its first 3 lines have index:value; --format/,
+    /found "x" \(read as libsvm because 2 of its first 3 lines have index:value; --format/,
   );
   const dense = await samples('1,2,a\n3,4,b,5\n');
-  assert.match(dense, /found .* \(read as csv, for 1 of its first 2 lines have 3 fields; --format/);
+  assert.match(
+    dense,
+    /found .* \(read as csv because 1 of its first 2 lines have 3 fields; --format/,
+  );
   const path = put(host(), '1,2,a\n3,4,b,5\n', 'data');
   const forced = await failureOf(host(), () => samplesOf(host(), [path], { format: 'csv' }));
   assert.match(forced.message, /there are more; found "5"$/);

@@ -31,7 +31,7 @@ export const samples: readonly Case[] = [
     'libsvm: several labels',
     '1 1:1\n3,17 2:1\n',
     '2:1',
-    'train a model for each',
+    'train one model per label',
     '"3,17"',
     libsvm,
   ],

@@ -39,7 +39,7 @@ test('SIGTERM: the model of the finished passes is saved and marked, exit code 1
     const { stoppedEarly, passes, exitCode, event, modelHash } = lastEvent(ended);
     assert.equal([event, stoppedEarly, exitCode], ['done', 'SIGTERM', 143]);
     assert.equal([cardIn(out)['stoppedEarly'], cardIn(out)['passes']], ['SIGTERM', passes]);
-    assert.match(ended.err, /ERR_ABORTED stopped by SIGTERM while training.* end of its pass/);
+    assert.match(ended.err, /ERR_ABORTED stopped by SIGTERM while training.* end of the last pass/);
     const whole = await start([...lda, '--passes', String(passes)]).ended;
     assert.is(lastEvent(whole)['modelHash'], modelHash, `the model of ${String(passes)} passes`);
     assert.is(lastEvent(whole)['stoppedEarly'], undefined);

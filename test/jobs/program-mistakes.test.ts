@@ -371,7 +371,7 @@ test('mistakes: labels that are numbers, and others as classes: a warning, unles
   const said = warned(await run(source({}), {}, undefined, tens));
   assert.match(
     said,
-    "y is the number of a class, from 0 on: 0 for the label 10\nfor the label itself write labels: 'number'",
+    "y is the class index, from 0: the label 10 becomes 0\nfor the label itself write labels: 'number'",
   );
   assert.is(warned(await run(short({ labels: "'class'" }), {}, undefined, tens)), '');
 });

@@ -145,7 +145,7 @@ test('a host that cannot be started ends once, with a remedy', () => {
         code: 'ERR_LIMIT',
         message:
           'the host process could not be started: spawn node EAGAIN\n' +
-          'there may be no more processes and threads: raise ulimit -u, or pids.max of the container, or use fewer --threads',
+          'the limit on processes and threads may have been reached: raise ulimit -u, or pids.max of the container, or use fewer --threads',
       },
     ],
   );

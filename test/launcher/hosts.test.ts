@@ -127,7 +127,7 @@ const badFiles: readonly (readonly [string, string])[] = [
   ['# a\n\n', 'h must name 1 to 256 hosts, it names 0'],
   ['a\n  -oX=1\n', 'h:2:3: a line must begin with the name of a host, found "-oX=1"'],
   ['a slots=0', 'h:1:3: slots must be an integer from 1 to 9999, found "slots=0"'],
-  ['a\r\nb slot=2', 'h:2:3: after the name stands slots=N or nothing, found "slot=2"'],
+  ['a\r\nb slot=2', 'h:2:3: only slots=N may follow the name, found "slot=2"'],
   ['a slots=1 slots=2', 'h:1:11: slots must be given once, found "slots=2"'],
   ['a:1 slots=2', 'h:1:5: slots must be given once, found "slots=2"'],
   ['a:', 'h:1:1: slots must be an integer from 1 to 9999, found "a:"'],
@@ -236,7 +236,7 @@ test('plan: where rank 0 is met', () => {
 
 test('plan: localhost is nobody to another machine', () => {
   const hosts = [{ name: 'localhost' }, { name: 'far' }];
-  const words = 'far cannot reach localhost, which is another machine everywhere';
+  const words = 'far cannot reach localhost: on each machine that name means the machine itself';
   assert.is(
     refused(() => planHosts(hosts, 'me', free)),
     words,

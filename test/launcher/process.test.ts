@@ -324,7 +324,7 @@ const unreached: readonly (readonly [string, number, string])[] = [
   [
     `echo; echo 'perpetuum-host 1 {"node":"20.20.2","cores":2}'; echo And hello; exec sleep 60`,
     4,
-    'ERR_PEER_LOST 127.0.0.3: no answer of ours',
+    'ERR_PEER_LOST 127.0.0.3: the answer is not from perpetuum',
   ],
 ];
 for (const [what, exitCode, expected] of some(unreached, 2)) {

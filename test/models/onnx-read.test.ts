@@ -354,7 +354,7 @@ test('onnx read: an encoder that refuses unknown categories, as it is by default
     ['Rome', 'Lima', 'Kiev'].map((city) => taken.predictOne({ city })),
     [2.5, 4.5, 0.5],
   );
-  assert.match(warnings.at(-1) ?? '', /does not know count as none/);
+  assert.match(warnings.at(-1) ?? '', /unknown categories match none/);
 });
 
 test('onnx read: unsupported operators are named, with advice', async () => {

@@ -67,7 +67,10 @@ test('against: a commit has its sources, also those that the kernel imports', as
 });
 
 test('against: people get a table, programs an object, and CI a failure', () => {
-  assert.match(comparedText(compared, 'HEAD'), /sums, n 4096, against HEAD: .*slower\nOTHER RES/s);
+  assert.match(
+    comparedText(compared, 'HEAD'),
+    /sums, n 4096, against HEAD: .*slower\nDIFFERENT RES/s,
+  );
   const event = JSON.parse(comparedJson(compared, 'HEAD')) as { sizes: { verdict: string }[] };
   assert.is(event.sizes[0]!.verdict, 'slower');
   assert.match(slowerText(compared, 0.05) ?? '', /more than 5 %: sums by \+\d+\.\d % with 16 KiB/);

@@ -124,7 +124,7 @@ const hints = [
   ['across', /line 34: x is read every 1024 bytes/],
   ['roots', /line 40: a square root in the loop/],
   ['shifted', /line 48: unaligned: vectors of x/],
-  ['factors', /line 5[89]: each run .* picks the same rows of v, 4 bytes further: exchange/],
+  ['factors', /line 5[89]: the loop picks the same rows of v each time, shifted by 4 bytes: swap/],
 ] as const;
 
 for (const [name, hint] of hints) {
@@ -156,7 +156,10 @@ test('profile kernel: a vectorized one with four sums gets no hint, and is compa
 });
 
 test('profile kernel: another result than the plain form is wrong, and so is a write beside an array', () => {
-  assert.match(saidOf('halved'), /WRONG: the result of halved is \S+, of halved_plain /);
+  assert.match(
+    saidOf('halved'),
+    /WRONG: the result is \S+ in halved; expected \S+ \(halved_plain\)/,
+  );
   assert.match(saidOf('beyond'), /WRONG: line \d+ writes 4 bytes behind x, which has 32768 bytes/);
   assert.match(
     saidOf('far_beyond'),
@@ -223,7 +226,7 @@ longTest(
     child.kill('SIGTERM');
     const { out, err } = await ended;
     assert.match(err + out, /own\.kernel\.ts\(3,\d+\)/, 'the place of the error');
-    assert.match(out, /WRONG: the result of f is .*, of at first/);
+    assert.match(out, /WRONG: the result is .* in f; expected .* \(at first\)/);
     assert.match(out, /f: \d+\.\d+ × as fast as before, \d+\.\d+ × as at first/);
   },
 );

@@ -132,7 +132,7 @@ test('text: shares by cause, and a dash where nothing is known', () => {
       ...(cost && { cost: { ...cost, limit: { share: 9, by: 'arithmetic' } as const } }),
     };
   });
-  assert.match(profileText({ ...profile, kernels: above }), /above: skips zeros/);
+  assert.match(profileText({ ...profile, kernels: above }), /over 100 %: skips zeros/);
 });
 
 test('figures of kernels have three digits, and never lose a power of ten', () => {

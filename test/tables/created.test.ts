@@ -86,7 +86,7 @@ const refusals: readonly (readonly [CreatingOptions['wrong'], ErrorCode, RegExp]
   [
     'missing',
     'ERR_PROGRAM',
-    /table "wrong": every worker .* worker \d has finished clock 2 without/,
+    /table "wrong": every worker .* worker \d finished clock 2 without calling it/,
   ],
   ['late', 'ERR_PROGRAM', /table "wrong": every worker calls createTable/],
   ['again', 'ERR_PROGRAM', /"wrong": .* created at clock 2 and again at 4/],

@@ -267,7 +267,11 @@ test('mesh: strangers are refused with the reason, and the run is not disturbed'
   const cases: readonly (readonly [Partial<MeshOptions>, RegExp, RegExp])[] = [
     [{ secret: other }, /same secret and run/, /binder.*another secret/i],
     [{ runId: 'other' }, /same secret and run/, /another secret/],
-    [{ secret: undefined }, /has it a secret, and this end none/, /another secret or run, or none/],
+    [
+      { secret: undefined },
+      /does it have a secret that this host lacks/,
+      /another secret or run, or none/,
+    ],
     [{ version: '2' }, /version 2 joins a run of version 1/, /version 2 joins/],
     [{ size: 4 }, /it counts 4 hosts, this run has 3/, /it counts 4/],
     // Rank 1 has: it was first, and each case before took longer than its way in.
@@ -313,7 +317,7 @@ test('mesh: a rank that is started again waits until its old process is gone', a
   // Another one finds the run complete, and its place taken until the end.
   const late = await codeOf(as(1, 300));
   assert.is(late.code, 'ERR_PEER_LOST');
-  assert.match(late.message, /rank 1 takes part already: each has its own rank/);
+  assert.match(late.message, /rank 1 is already connected: give each host its own rank/);
   await closeAll(hosts);
 });
 
@@ -385,7 +389,10 @@ test('mesh: a name of rank 0 that nobody knows in time may come late', async () 
   const unknown = { host: 'no..host', port: 1, joinTimeoutMs: 100 };
   const found = await codeOf(joinMesh({ ...base, ...unknown, size: 2, rank: 1 }));
   assert.is(found.code, 'ERR_PEER_LOST');
-  assert.match(found.message, /\ncall rank 0 by a name or an address that all hosts know/);
+  assert.match(
+    found.message,
+    /\n\S+ cannot be resolved: give rank 0 a name or an address that all hosts know/,
+  );
 });
 
 test('mesh: rank 0 names the ranks that did not join in time', async () => {

@@ -98,9 +98,12 @@ test('network: strangers are refused, the reason is said, and the run goes on', 
       assert.is(none.code, 2, none.err);
       assert.match(none.err, /ERR_CONFIG a run of 2 hosts \(options\) needs --secret FILE/);
       assert.is(open.code, 124, open.err);
-      assert.match(open.err, /has it a secret, and this end none\?/);
+      assert.match(open.err, /does it have a secret that this host lacks\?/);
       assert.is(twice.code, 4, twice.err);
-      assert.match(twice.err, /it refuses: rank 1 takes part already: each has its own rank/);
+      assert.match(
+        twice.err,
+        /it refuses: rank 1 is already connected: give each host its own rank/,
+      );
       assert.match(
         version.out,
         /it refuses: version 0\.0\.7 joins a run of version \d/,
@@ -159,7 +162,7 @@ test('network: rank 0 by a name that nobody knows in time: exit code 4', async (
       assert.is(code, 4, err);
       assert.match(
         err,
-        /ERR_PEER_LOST rank 1 cannot join .*\n.* {2}call rank 0 by a name or an address/,
+        /ERR_PEER_LOST rank 1 cannot join .*\n.* {2}\S+ cannot be resolved: give rank 0 a name or an address/,
         err,
       );
     }),

@@ -130,7 +130,10 @@ test('verdict: how a run ended', () => {
   );
   const stop = { code: 'ERR_ABORTED', message: 'stopped by SIGINT at clock 7' } as const;
   assert.match(said([...lines, endOf(lines, { exitCode: 130, fault: stop })]), /^Stopped: /);
-  assert.match(said(lines, 'lost'), /^Connection lost after 10\.0 s: .* last word: loss 0\.3200\./);
+  assert.match(
+    said(lines, 'lost'),
+    /^Connection lost after 10\.0 s: .* Last reported: loss 0\.3200\./,
+  );
   assert.match(said(lines, 'unfinished'), /^No end after 10\.0 s: the run was killed, or still/);
   assert.is(said([beginOf(even)]), 'Starting; then it reads a9a.gz. ');
   const load: LogLine = { at: 1, rank: 0, kind: 'load', bytesDone: 5e5, bytesTotal: 2e6 };

@@ -5,12 +5,12 @@ import { usage } from './values.ts';
 
 export const convert = command({
   name: 'convert',
-  summary: 'writes models for other programs, or takes theirs over',
+  summary: 'exports models to other programs, or imports theirs',
   usage: ['convert MODELDIR FILE', 'convert FILE MODELDIR'],
   about: [
-    'The end of the name says what is written: .onnx for ONNX Runtime and most other programs; .json has ' +
-      'trees, for XGBoost; .safetensors a neural network, for PyTorch.',
-    'Trees of XGBoost (JSON) and LightGBM (text or JSON) are taken over, and ONNX of linear models, trees ' +
+    'The extension selects the format: .onnx for ONNX Runtime and most other programs, .json for ' +
+      'XGBoost (trees), .safetensors for PyTorch (neural networks).',
+    'Trees of XGBoost (JSON) and LightGBM (text or JSON) can be imported, and ONNX of linear models, trees ' +
       'and k-means, as skl2onnx writes them for scikit-learn.',
   ],
   examples: ['convert model model.onnx', 'convert churn.onnx model'],

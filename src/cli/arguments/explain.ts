@@ -16,7 +16,7 @@ const options = {
     min: 1,
     max: 100_000,
   }),
-  rows: text('FILE', 'of trees and linear models: what each cell of every row adds, as CSV'),
+  rows: text('FILE', "trees and linear models: write each cell's contribution, as CSV"),
   page: text('FILE', 'write it as a page for a browser'),
   title: {
     ...text('TEXT', 'heading of the page', { defaultText: 'what is predicted' }),
@@ -31,8 +31,8 @@ export const explain = command({
   summary: 'shows what decides in a saved model',
   usage: ['explain MODELDIR [FILE…] [options]'],
   about: [
-    'MODELDIR is the folder that perpetuum train --out wrote. Linear models, trees and clusters speak ' +
-      'for themselves; others need FILE. With labels it shows what the model loses without a column.',
+    'MODELDIR is the folder that perpetuum train --out wrote. FILE is optional for linear models, trees ' +
+      'and clusters. If FILE has labels, it shows how much worse the model is without each column.',
   ],
   everyday: ['row', 'rows', 'class', 'show', 'page', 'title', 'json'],
   examples: [

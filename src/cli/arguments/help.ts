@@ -75,7 +75,7 @@ const dataText =
   'FILE is one or more files, compressed or not: tables (CSV, Excel, Parquet, JSON), libsvm, Matrix ' +
   'Market, ratings, idx (images, then labels), or a folder of images with a subfolder for each class. ' +
   'Texts are a folder of files, a file of lines, a column of a table, or counts of words (libsvm, ' +
-  'lda-c, UCI bag of words, Matrix Market). What it is is detected; --format decides.';
+  'lda-c, UCI bag of words, Matrix Market). The format is detected; --format overrides it.';
 
 const narrowest = 60;
 const allOptions = 'All options: ';

@@ -70,7 +70,7 @@ const ratingOptions = {
 };
 
 const phrases = flag(
-  'pairs of words that belong together are one: united-states; with --text: pairs of words count, too',
+  'join words that belong together, as in united-states; with --text: also count pairs of words',
 );
 
 /** Options for reading documents, for models that train on them. */
@@ -89,7 +89,7 @@ const corpusOptions = {
     'files of a folder, lines of a file',
   ),
   stopWords: text('WHICH', 'words to leave out: a language, as german, none, or a file of them', {
-    defaultText: "those of the texts' language; of counts none",
+    defaultText: "the list for the texts' language; none for word counts",
   }),
   phrases,
   minDf: integer('keep words found in at least this many texts', { defaultText: '2', min: 1 }),
@@ -115,7 +115,7 @@ export const inputGroups: readonly OptionGroup[] = [
 function delimiterOf(typed: string): string {
   const character = typed === 'tab' || typed === '\\t' ? '\t' : typed;
   if (/^[^\r\n"\w.+-]$/.test(character)) return character;
-  const rule = '--delimiter must be one character that no number has, or tab';
+  const rule = '--delimiter must be tab, or one character that cannot occur in a number or a word';
   throw usage(`${rule}, got "${typed}"`, "for example --delimiter ';'");
 }
 

@@ -27,7 +27,7 @@ const options = {
   }),
   plainJob: flag('with --kubernetes: an Indexed Job, where the cluster has no JobSets'),
   port: integer('port of rank 0', { defaultText: 'a free one', min: 1, max: 65535 }),
-  secret: text('FILE', 'what the hosts know and nobody else: 16 bytes or more', {
+  secret: text('FILE', "file with the hosts' shared secret: 16 bytes or more", {
     defaultText: 'made for each run',
   }),
   insecure: flag('plain connections between hosts, on a network that is yours alone'),
@@ -36,14 +36,14 @@ const options = {
     min: 0,
     max: 1000,
   }),
-  spares: integer('of -H or --hosts, the last N take part once others are lost', {
+  spares: integer('keep the last N hosts of -H or --hosts to replace lost ones', {
     defaultText: 'none',
     min: 0,
     max: limits.hostsMax - 1,
   }),
   joinTimeout,
   ...watchOptions,
-  ssh: text('COMMAND', 'what reaches other hosts, with its options', { defaultText: 'ssh' }),
+  ssh: text('COMMAND', 'the ssh command, with its options', { defaultText: 'ssh' }),
   dryRun: flag('print the plan and start nothing'),
 };
 
@@ -62,7 +62,7 @@ function hostsOf(asked: ValuesOf<typeof options>): Launch['hosts'] {
   }
   const only = image ? '--image' : claim ? '--claim' : plainJob ? '--plain-job' : undefined;
   if (only !== undefined) {
-    throw usage(`${only} is of use with --kubernetes N alone`, 'add --kubernetes 3');
+    throw usage(`${only} needs --kubernetes N`, 'add --kubernetes 3');
   }
   if (local !== undefined) return { kind: 'local', size: local };
   return host === undefined ? { kind: 'file', path: hosts! } : { kind: 'list', text: host };

@@ -71,9 +71,7 @@ export const predict = command({
     raw: flag(
       "with --as csv: no apostrophe before a cell that a spreadsheet would compute, such as '=1+1'",
     ),
-    inverse: flag(
-      'pca, nmf, sparse-coding, autoencoders: FILE has codes; writes rows that have them',
-    ),
+    inverse: flag('pca, nmf, sparse-coding, autoencoders: reconstruct rows from the codes in FILE'),
     page: text('FILE', 'write a page that predicts by itself, to hand over; takes no FILE of rows'),
     title: text('TEXT', 'with --page: its heading'),
     yes: flag('with --page: even if it will have rows of the training data in it'),

@@ -33,8 +33,8 @@ export const kernel = command({
   usage: ['kernel build FILE.ts…'],
   about: [
     'Compiles AssemblyScript to FILE.wasm, which the program exports as `kernels`, and to ' +
-      'FILE.debug.wasm, whose assertions trap: train --check takes it. Refuses a kernel that owns ' +
-      'something, for threads share their memory. Needs the package assemblyscript in the project.',
+      'FILE.debug.wasm, whose assertions trap: train --check takes it. Refuses a kernel with state (a heap or ' +
+      'mutable globals), because threads share one memory. Needs the package assemblyscript in the project.',
   ],
   examples: ['kernel build program.kernel.ts'],
   options: {},

@@ -37,7 +37,7 @@ export const recommend = command({
   options: {
     user: texts('ID', 'who is to like the items; may be repeated'),
     item: texts('ID', 'in place of --user: items that are like this one; may be repeated'),
-    ratings: texts('DATA', 'what these users think, be they new or not; may be repeated'),
+    ratings: texts('DATA', 'ratings by these users, who may be new; may be repeated'),
     top,
     excludeKnown: texts('DATA', 'leave out what users rated in this file; may be repeated'),
     minRatings: integer('leave out items that fewer users rated in the training data', {

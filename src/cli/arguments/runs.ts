@@ -109,7 +109,7 @@ export const diff = command({
 
 export const rerun = command({
   name: 'rerun',
-  summary: 'trains again as a run did that has a log',
+  summary: 'repeats a training from its log',
   usage: ['rerun RUN [options]'],
   about: [
     `${runText} Says what has changed since, data or version, and in the end whether the model is ` +

@@ -70,9 +70,9 @@ export const simulate = commandBefore({
       'not change it, and neither do stragglers or losses but for its time.',
   ],
   notes: [
-    'HOW may be transient:4clocks:50%: the workers of one host at a time, drawn at random, stand still ' +
-      'for about as long as 4 clocks take, so that together they do for half of the time. With frozen ' +
-      'in the place of transient all of the host does: it receives and answers nothing.',
+    'HOW may be transient:4clocks:50%: the workers of one host at a time, drawn at random, pause ' +
+      'for about 4 clocks, so that some host is paused half of the time. With frozen ' +
+      'instead of transient, the whole host pauses: it receives and answers nothing.',
     'TIME is a number with us, ms or s, RATE one with kbit, mbit, gbit, kB, MB or GB, SHARE one with %.',
   ],
   examples: [

@@ -26,7 +26,7 @@ const dropHint = '--drop COLUMN leaves a column out';
 
 /** Reasons why some models have no --weights. */
 const withoutWeights: Readonly<Record<string, string>> = {
-  auto: 'models are compared by rows that count the same: train the one that it finds with --weights',
+  auto: 'auto compares models on unweighted rows: train the model that it finds again, with --weights',
   cnn: 'images have no columns for weights; --class-weight balanced makes classes count the same',
   dml: 'pairs of rows are compared; --similar and --dissimilar name those that count',
   corpus: 'documents have no columns for weights; those that are to count more can be repeated',
@@ -118,12 +118,12 @@ function typedOf({ options }: ModelInfo, given: Given): readonly string[] {
 function checkSaving(options: TrainOptions, model: string): void {
   const { checkpoint, every, fresh, outElse, out } = options;
   if (outElse !== undefined && out === undefined) {
-    throw usage('--out-else is of use with --out DIR alone', 'add --out DIR');
+    throw usage('--out-else needs --out DIR', 'add --out DIR');
   }
   if (checkpoint === undefined) {
     const given = every !== undefined ? '--every' : fresh ? '--fresh' : undefined;
     if (given === undefined) return;
-    throw usage(`${given} is of use with --checkpoint DIR alone`, 'add --checkpoint DIR');
+    throw usage(`${given} needs --checkpoint DIR`, 'add --checkpoint DIR');
   }
   const other = (['record', 'spill', 'audit'] as const).find((name) => options[name]);
   const alone = model === 'auto' ? model : other && `--${other}`;
@@ -135,7 +135,7 @@ function checkSaving(options: TrainOptions, model: string): void {
 export function watchOf(given: Given, log?: string): Pick<JobRequest, 'watch'> {
   const watch = typedIn(watchOptions, given);
   if (watch.tokenFile !== undefined && watch.dashboard === undefined) {
-    throw usage('--token-file is of use with --dashboard alone', 'add --dashboard 8080');
+    throw usage('--token-file needs --dashboard', 'add --dashboard 8080');
   }
   return partOf('watch', { log, ...watch });
 }

@@ -58,13 +58,15 @@ function passedNotes(
   const { dateField: date, labelField: label } = documentColumns(probe, options);
   const noteOn = (bit: number, at: number, what: string, option: string) => {
     const name = names[at] ?? String(at);
-    const rule = `column "${name}": some cells are ${what}, and these documents have none`;
-    return (notes & (PASSED * bit)) === 0 ? [] : [`${rule}; ${option} ${name} shows the first`];
+    const rule = `column "${name}": some cells are ${what}, and count as missing`;
+    return (notes & (PASSED * bit)) === 0
+      ? []
+      : [`${rule}; ${option} ${name} reports the first as an error`];
   };
-  const tooMany = `column "${names[label] ?? label}": more than ${limits.classesMax} values are no classes, and it is left out`;
+  const tooMany = `column "${names[label] ?? label}": left out, as more than ${limits.classesMax} different values are too many for classes`;
   return [
-    ...noteOn(passed.dates, date, 'no dates', '--date-column'),
-    ...(isLeftOut ? [tooMany] : noteOn(passed.labels, label, 'empty or no label', '--label')),
+    ...noteOn(passed.dates, date, 'not dates', '--date-column'),
+    ...(isLeftOut ? [tooMany] : noteOn(passed.labels, label, 'empty or not labels', '--label')),
   ];
 }
 
@@ -119,7 +121,8 @@ async function readLines(
 
 function remediesOf(options: CorpusOptions, documents: number, known: boolean) {
   const { minDocuments = MIN_DOCUMENTS, maxShare = MAX_SHARE, minLength = SHORTEST } = options;
-  const single = '; this is one document: --documents says whether lines or files are one each';
+  const single =
+    '; the input is a single document: --documents says whether each line or each file is one';
   const few = `--min-df (${minDocuments}) and --max-df (${maxShare}) say in how many documents`;
   return {
     noWords: `--min-length (${minLength}) and --stop-words say which words count, numbers do not`,

@@ -66,7 +66,7 @@ function readNow(fd: number, into: Buffer): number | undefined {
 function standardInput(path: string): Readable {
   if (!isatty(0)) return process.stdin;
   const rule = `${path}: standard input is the terminal`;
-  const next = 'hand the data on to it: unzip -p data.zip a.csv | perpetuum train mlr -';
+  const next = 'pipe the data in: unzip -p data.zip a.csv | perpetuum train mlr -';
   throw new SystemError('ERR_DATA', `${rule}; ${next}`);
 }
 

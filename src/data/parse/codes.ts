@@ -84,8 +84,8 @@ export const manyClasses =
 /** The message for an invalid label. */
 function label(found: string): string {
   if (!found.includes(',')) return 'a label must be a number, alone before the first blank';
-  const remedy = 'train a model for each, on files whose label is 1 where a line has it, else 0';
-  return `a line has one label and no comma in it; of several labels, ${remedy}`;
+  const remedy = 'train one model per label, on files whose label is 1 where a line has it, else 0';
+  return `a line must have one label, without a comma; for multi-label data, ${remedy}`;
 }
 
 const countRule = `a count must be a positive integer, at most ${limits.countMax}`;
@@ -94,7 +94,7 @@ const countRule = `a count must be a positive integer, at most ${limits.countMax
 function countOf(found: string): string {
   const isShare = /^\+?\d*\.?\d+(e[+-]?\d+)?$/i.test(found) && !Number.isInteger(Number(found));
   if (!isShare) return countRule;
-  return `${countRule}; weights such as tf-idf are none: save the counts that they were made from`;
+  return `${countRule}; weights such as tf-idf are not counts: save the raw counts instead`;
 }
 
 const idWords = ['a user id', 'an item id', 'a rating'];
@@ -177,8 +177,8 @@ const rules: Readonly<Record<number, Say>> = {
     `a word is at most ${field}: the vocabulary has ${words} words`,
   [code.badDate]: ({ field }, wording) => dateRule(wording, field),
   [code.rowOrder]: ({ field }) =>
-    `documents that are read into a file ascend; the one before is ${field}: ` +
-    'sort the lines by document, or read into memory, in any order',
+    `document numbers must ascend when the data is kept on disk; the previous one is ${field}: ` +
+    'sort the lines by document, or read them into memory, where any order works',
   [code.twoReadings]: () => 'a comma may separate decimals or thousands here; write 1250 or 1.250',
   [code.other]: () => 'the file changed while it was read',
   [code.longLine]: () => `a line has at most ${limits.lineBytesMax} bytes`,

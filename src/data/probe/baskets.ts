@@ -116,7 +116,7 @@ const QUANTITY = /^(\d{1,2}) ?(?:x |[×*] ?)(?=\p{L})|(?: [x×*] ?| \()(\d{1,2})
 /** The layer that writes one user-item line per unit bought: two lines for "2x tea". */
 function unpack({ id, from, to, between, firstLine }: Baskets): Layer {
   const what = between === undefined ? 'lines have the items' : 'cells have the items';
-  const who = id < 0 ? ', each of somebody else' : '';
+  const who = id < 0 ? ', each by a different user' : '';
   return {
     was: 'a table of ratings',
     names: ['user', 'item'],

@@ -9,7 +9,7 @@ export type Detected = Required<Pick<Probe, 'format' | 'evidence'>>;
 /** Suffix for a data error if the format was auto-detected: names the format and the evidence for it. */
 export function assumed({ format, evidence }: Pick<Probe, 'format' | 'evidence'>): string {
   if (evidence === undefined) return '';
-  return ` (read as ${format}, for ${evidence}; --format forces another)`;
+  return ` (read as ${format} because ${evidence}; --format forces another)`;
 }
 
 /** The first bytes of the file, without a byte order mark. */

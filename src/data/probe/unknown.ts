@@ -145,7 +145,8 @@ export function tableEvidence(head: Head, task: ProbeTask): Detected {
     return csv(`${found.lines} of its first ${texts.length} lines have ${found.fields} fields`);
   }
   if (texts.slice(1).every((text) => isNumber(text.trim()))) return csv('its lines are numbers');
-  if (delimiter !== undefined || header !== undefined) return csv('the options that say how');
+  if (delimiter !== undefined || header !== undefined)
+    return csv('--delimiter or --header was given');
   if (texts.length < FEW_LINES) return csv('nothing speaks for another format');
   const rule =
     'the format is not known: its lines have neither index:value nor equally many fields';

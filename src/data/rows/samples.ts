@@ -43,8 +43,8 @@ type Place = Pick<Samples, 'storage' | 'stride' | 'columns' | 'scale' | 'labels'
  */
 export function retire<Row extends object>(row: Row, names: readonly (keyof Row)[]): void {
   const get = () => {
-    const rule = 'a row is there in its own turn of the loop, and is asked after it';
-    throw new SystemError('ERR_PROGRAM', `${rule}\ncopy what is to last: x.slice(), y`);
+    const rule = 'a row is valid only during its own iteration, and was used after the loop';
+    throw new SystemError('ERR_PROGRAM', `${rule}\ncopy what you need later: x.slice(), y`);
   };
   for (const name of names) Object.defineProperty(row, name, { get });
 }

@@ -83,7 +83,7 @@ const judgementOf = (column: ColumnFacts, { habits, table }: Table): Judgement =
 /** Why a column cannot be the label; undefined if it can. */
 function whyNone(column: ColumnFacts, table: Table): string | undefined {
   const role = table.roles.get(column.at);
-  if (role !== undefined) return `is that of --${role}`;
+  if (role !== undefined) return `is used by --${role}`;
   if (isConstant(column)) return reasons.constant;
   const judgement = judgementOf(column, table);
   if (judgement.kind === 'date') return 'has dates';
@@ -144,7 +144,7 @@ export function labelDoubt(
   const [found] = usual;
   if (found === undefined || usual.includes(label.name)) return [];
   return [
-    `${path}: the last column, "${label.name}", is what to predict; is it "${found}"? Then --label ${found}`,
+    `${path}: predicting the last column, "${label.name}"; to predict "${found}" instead, add --label ${found}`,
   ];
 }
 

@@ -56,7 +56,7 @@ function pairEquals(equals: readonly Known[], own: readonly number[]) {
   const [{ heading } = { heading: '' }] = equals;
   const had = `the training data had ${headed(heading, equals.length)}`;
   if (own.length === needed.length) {
-    const doubt = `${had}, this file has ${own.length}: taken for those that the model learnt from`;
+    const doubt = `${had}, this file has ${own.length}: assuming they are the ones that the model was trained on`;
     return { fields: inOrder(needed), doubt };
   }
   if (own.length < equals.length || heading === '') return undefined;

@@ -240,7 +240,7 @@ function openWriter(write: (kept: Kept, card: About) => Promise<void>) {
 
 /** Warns if no state is saved for a long time, as with very long passes or none. Returns a cancel function. */
 function warnLate({ model }: TrainJob, everyMs: number, hooks: JobHooks): () => void {
-  const text = `--checkpoint: no state is saved yet; ${model} has one after a pass, if at all`;
+  const text = `--checkpoint: no state is saved yet; ${model} saves one only at the end of a pass, if at all`;
   const warn = () => hooks.onEvent({ kind: 'warning', text });
   const timer = setTimeout(warn, Math.min(Math.max(3 * everyMs, 60_000), 2 ** 31 - 1)).unref();
   return () => clearTimeout(timer);

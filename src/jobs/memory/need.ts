@@ -68,7 +68,7 @@ export function castOf({ host: { threads }, model, world }: Asked): Cast {
 }
 
 export const keepsOthers = ({ input }: Pick<LooseModel, 'input'>) =>
-  `what it keeps of each ${input === 'ratings' ? 'user and item' : 'row and column'} lies`;
+  `its state for each ${input === 'ratings' ? 'user and item' : 'row and column'} must be`;
 
 export const rowsOf = ({ input }: Pick<LooseModel, 'input'>) =>
   input === 'ratings' ? input : 'rows';

@@ -105,7 +105,7 @@ export function errorsChart(errors: readonly Errors[]): string {
   );
   const panel = {
     title: 'Errors by the size of the true number',
-    x: { label: 'true number, in ten groups of as many rows', scale: x },
+    x: { label: 'true number, in ten groups of equal size', scale: x },
     y: {
       label: 'predicted minus true; a line holds 8 of 10 rows',
       scale: linear({ from: Math.min(0, ...ends), to: Math.max(0, ...ends) }),

@@ -60,7 +60,7 @@ function confusionPart({ classes, confusion, mistakes }: ClassReport): string {
   });
   const heads = ['', ...names.map((name) => `said ${name}`)];
   return `<section><h2>What was said</h2>${tableOf('What was said', heads, rows)}
-<p class="note">Rows by what they are and by what the model says. The darker, the larger the share of its line.</p></section>`;
+<p class="note">Lines are true classes, columns are predicted ones. A darker cell holds a larger share of its line.</p></section>`;
 }
 
 function classesPart(report: ClassReport): string {

@@ -119,7 +119,7 @@ class RemoteRank implements RankProcess {
     } catch (thrown) {
       const why = thrown instanceof Error ? thrown.message : String(thrown);
       const next = 'does its login shell print something? it must be silent without a terminal';
-      const message = `${this.#options.host}: no answer of ours: ${why}\n${next}`;
+      const message = `${this.#options.host}: the answer is not from perpetuum: ${why}\n${next}`;
       this.#refuse({ code: 'ERR_PEER_LOST', message });
     }
   }

@@ -235,7 +235,10 @@ function check(session: Session, { data, from, options }: ChoiceRequest): void {
   if (from !== undefined) checkBeginning(auto, options, from);
   if (session.world.size > 1) {
     const rule = `auto compares models on one host, got ${session.world.size}`;
-    throw new SystemError('ERR_CONFIG', `${rule}: train the one that it finds on all of them`);
+    throw new SystemError(
+      'ERR_CONFIG',
+      `${rule}: run auto on one host, then train the chosen model on all hosts`,
+    );
   }
   if (data.targets !== undefined) {
     const names = data.targets.map(({ name }) => name).join(', ');
@@ -304,6 +307,6 @@ export const auto: Chooser = {
   labelsBy: ({ task = 'auto' }) => labelsFor(String(task)),
   options: specsOf(table),
   defaultPasses: "the models'",
-  startsAnew: () => 'auto begins with no model: go on from one by its own name',
+  startsAnew: () => "auto cannot continue from a model: name that model's kind instead of auto",
   choose,
 };

@@ -58,7 +58,7 @@ const options = {
   restarts: integer('number of runs from other centres; the best one counts', {
     min: 1,
     max: 999,
-    defaultText: '1; 5 of texts',
+    defaultText: '1; 5 for texts',
   }),
   batchSize: integer('rows in a mini-batch; 0: all rows', { default: 0, min: 0, max: 1e9 }),
   standardize: alikeFlag('scale numbers to the same spread, so that units do not matter'),

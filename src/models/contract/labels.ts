@@ -108,7 +108,7 @@ export function requireTwoClasses(
   const others = twoValued(arena, data).map((name) => `--label ${name}`);
   const remedy =
     others.length === 0 ? '--label names another' : `with two values there is ${others.join(', ')}`;
-  const reason = label?.notLast === true ? 'nobody named another' : 'it is the last column';
+  const reason = label?.notLast === true ? 'no --label was given' : 'it is the last column';
   const lines = [
     `${model} answers yes-or-no questions, and ${labelName(data)} has ${classes.length} different values`,
     `it was taken because ${reason}; ${remedy}`,

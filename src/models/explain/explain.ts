@@ -106,7 +106,7 @@ function checkAsked({ model, trained }: Explained, data: Samples | undefined): v
   const { image, task } = trained.facts as ColumnFacts & { readonly task?: string };
   if (model.labels === 'none' || task === 'autoencoder') refuse(notExplained(trained));
   if (image !== undefined) {
-    const rule = 'explain says what columns do, and those of images are single pixels';
+    const rule = 'explain describes columns, and in images each column is a single pixel';
     refuse(`${rule}: use perpetuum evaluate to see which classes ${trained.model} confuses`);
   }
   if (data !== undefined) return;

@@ -74,7 +74,7 @@ export const cnn = defineModel({
   },
   state: netState,
   train: weighing(trainImages, { byClass: true }),
-  defaultPasses: `${leastPasses}, more of few images`,
+  defaultPasses: `${leastPasses}; more with few images`,
   labelsBy: ({ task = 'auto' }) => labelsFor(String(task)),
   evaluate: async (session, trained, data) => (await evaluateNet(session, trained, data)).metrics,
   predict: predictNet,

@@ -68,9 +68,10 @@ export const dnn = defineModel({
     },
     { byClass: true },
   ),
-  defaultPasses: `${leastPasses.others}, of an autoencoder ${leastPasses.codes}, more of few rows`,
+  defaultPasses: `${leastPasses.others}; ${leastPasses.codes} for an autoencoder; more with few rows`,
   labelsBy: ({ task = 'auto' }) => (task === 'autoencoder' ? 'none' : labelsFor(String(task))),
-  noProbabilities: ({ task }) => (task === 'autoencoder' ? 'a row has a code' : undefined),
+  noProbabilities: ({ task }) =>
+    task === 'autoencoder' ? 'an autoencoder predicts codes, not classes' : undefined,
   evaluate: async (session, trained, data) => (await evaluateNet(session, trained, data)).metrics,
   predict: predictNet,
   codes: { of: codesOf, restore: restoreNet },

@@ -46,7 +46,7 @@ const training = {
   batchSize: integer('rows in a batch, over all hosts', {
     min: 1,
     max: 1e9,
-    defaultText: '16 to 128, by the number of rows; of an autoencoder at most 64',
+    defaultText: '16 to 128, by the number of rows; at most 64 for an autoencoder',
   }),
   lambda: number('weight decay: λ of the L2 penalty λ/2 ‖W‖²', { default: 1e-5, min: 0, max: 1e6 }),
   dropout: number('share of hidden units that each step drops', {
@@ -60,7 +60,7 @@ const training = {
   heldOut: number('share of the rows held out to choose the best pass', {
     min: 0,
     max: 0.9,
-    defaultText: '0.1 from 1000 rows on; else a fifth at first, then 0',
+    defaultText: '0.1 with 1000 rows or more; else 0.2 in a trial run, then 0',
   }),
   patience: integer(
     'passes without improvement before the learning rate falls and training ends; 0: the last pass counts',
@@ -81,7 +81,7 @@ export const dnnOptions = {
   ),
   layers: text('units of each hidden layer; or a description, or FILE.txt with one', {
     placeholder: 'N,N,…',
-    defaultText: '128,64; of an autoencoder 64,8,64',
+    defaultText: '128,64; 64,8,64 for an autoencoder',
   }),
   ...training,
   ...weightsOption,

@@ -45,7 +45,7 @@ export function kernelsFor(
   }
   const bytes = read(path);
   if (bytes.length > limits.ownKernelsBytes) {
-    refuse(`--kernels ${path} has ${bytes.length} bytes, at most ${limits.ownKernelsBytes} may be`);
+    refuse(`--kernels ${path} has ${bytes.length} bytes; the limit is ${limits.ownKernelsBytes}`);
   }
   const known = exportsOf(path, bytes);
   const missing = names.flatMap((name) => [name, `${name}_back`]).find((n) => !known.includes(n));

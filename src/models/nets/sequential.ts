@@ -70,7 +70,7 @@ function unscale(
   const isAfterPooling = from >= 0;
   if ((window !== undefined || isAfterPooling) && !areAlike) {
     const what = isAfterPooling ? 'a layer after pooling' : 'a convolution';
-    const rule = `columns of this model have scales of their own, which ${what} cannot take in`;
+    const rule = `this model standardizes each column separately, which cannot be folded into ${what}`;
     throw new SystemError('ERR_CONFIG', `${rule}\ntrain it with --no-standardize`);
   }
   for (let j = 0; j < inputs; j++) {

@@ -105,7 +105,7 @@ function partPieces(
     return numberPieces(graph, { ...(feature as NumberColumn), name }, []);
   }
   if (part.of === 'number' || part.of === 'choice') {
-    const rule = `a cell of the column "${column}" says several things, which ONNX cannot take apart`;
+    const rule = `cells of the column "${column}" hold several values, which ONNX cannot split`;
     refuse(`${rule}: train without it (--drop), or use perpetuum/anywhere`);
   }
   const name = partOfDate(graph, column, part.of);

@@ -36,11 +36,14 @@ function changeTable({ kernel, sizes }: KernelChange): string {
 function resultText({ comparison }: KernelChange, against: string): string {
   if (comparison.same) return `Same results as ${against}.\n`;
   const { what, got, want } = comparison;
-  return `OTHER RESULTS: ${what} is ${got}, of ${against} ${want}.\n`;
+  return `DIFFERENT RESULTS: ${what} is ${got}, but ${want} in ${against}.\n`;
 }
 
 export function comparedText({ kernels, fresh, others }: Compared, against: string): string {
-  const warning = loadWarning(others, 'times are processor time, and hold, but for data in memory');
+  const warning = loadWarning(
+    others,
+    'times are processor time and remain valid, unless the data exceeds the caches',
+  );
   return [
     ...kernels.map((change) => {
       const title = `\n${kernelTitle(change.kernel)}, against ${against}: medians of ${runsWanted} runs\n`;

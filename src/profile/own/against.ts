@@ -74,7 +74,10 @@ async function openOther(file: string, against: string): Promise<Compiled> {
   }
   if (file.endsWith('.wasm')) {
     const rule = `a compiled module is compared with another file, got --against ${against}`;
-    throw new SystemError('ERR_CONFIG', `${rule}\nkeep the one that you had, and name it`);
+    throw new SystemError(
+      'ERR_CONFIG',
+      `${rule}\nkeep a copy of the old .wasm file, and pass its path to --against`,
+    );
   }
   return compileOwn(file, await sourcesAt(against, file));
 }

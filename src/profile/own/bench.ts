@@ -123,7 +123,7 @@ export function explained<T>(bench: Bench, bytes: number, measure: () => T): T {
     if (!isTrap(thrown)) throw thrown;
     trace(bench, bytes);
     // The traced kernel ran without a trap, so the trap came from a version that it is compared with.
-    const what = `a form that ${bench.kernel.name} is compared with fails: ${thrown.message}`;
+    const what = `a version that ${bench.kernel.name} is compared with fails: ${thrown.message}`;
     throw new SystemError('ERR_PROGRAM', what, { cause: thrown });
   }
 }

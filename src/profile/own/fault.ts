@@ -85,7 +85,7 @@ export function kernelFault(kernel: string, thrown: unknown, seen: Seen): unknow
   const isUnreachable = stop.code.some(({ opcode }) => opcode.name === 'unreachable');
   const loop = commonLoop(seen);
   if (message.includes('unreachable') && !isUnreachable && loop !== undefined) {
-    const next = 'if it has one, profile it on less data: --set ARGUMENT=VALUE';
+    const next = 'if the loop is only slow, profile it on less data: --set ARGUMENT=VALUE';
     const where = placeOf(headOf(seen.placed, loop));
     return error(`${kernel} does not come to an end: it stays in the loop in ${where}\n${next}`);
   }

@@ -68,7 +68,7 @@ function vectorHint({ line, names, accesses }: HotLoop): Hint | undefined {
 function sumsHint({ line, names, carried }: HotLoop): Hint | undefined {
   if (carried === 0 || carried >= sumsWanted || !names.some(isVectorMath)) return undefined;
   const has = carried === 1 ? 'one accumulator' : `${carried} accumulators`;
-  const text = `${has}: each addition waits for the one before it; add to ${sumsWanted} vectors in turn, and those up after the loop`;
+  const text = `${has}: each addition waits for the one before it; use ${sumsWanted} accumulators, and add them up after the loop`;
   return { line, text };
 }
 
@@ -107,7 +107,7 @@ function exchangeHint({ line, accesses }: HotLoop): Hint | undefined {
   const picked = accesses.find(({ beside }) => beside !== undefined);
   if (picked === undefined) return undefined;
   const name = picked.region ?? 'memory';
-  const text = `each run through the loop picks the same rows of ${name}, ${Math.abs(picked.beside!)} bytes further: exchange it with the loop around it, and take four numbers of a row at a time`;
+  const text = `the loop picks the same rows of ${name} each time, shifted by ${Math.abs(picked.beside!)} bytes: swap it with the outer loop, and load four numbers of a row at a time`;
   return { line, text };
 }
 

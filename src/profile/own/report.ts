@@ -91,7 +91,7 @@ function comparisonText({ profile: { comparison }, kernel, reference }: Shown): 
   if (comparison === undefined) return '';
   if (comparison.same) return `Same results as ${reference}.\n`;
   const { what, got, want } = comparison;
-  return `WRONG: ${what} of ${kernel.name} is ${got}, of ${reference} ${want}.\n`;
+  return `WRONG: ${what} is ${got} in ${kernel.name}; expected ${want} (${reference}).\n`;
 }
 
 function outsideText(outside: Outside | undefined, sites: readonly SiteFacts[]): string {
@@ -107,7 +107,7 @@ function outsideText(outside: Outside | undefined, sites: readonly SiteFacts[]):
 const estimatesText =
   'Shares of lines are ranges where the processor works on several lines of a loop at once.\n';
 
-const noLinesText = '\nThe module does not say which lines it is made of: compile it with -g.\n';
+const noLinesText = '\nThe module has no line information: compile it with -g.\n';
 const noMachineText = 'This Node.js does not print machine code.\n';
 
 const hintText = ({ line, text }: Hint) => `  ${line > 0 ? `line ${line}: ` : ''}${text}\n`;
@@ -125,7 +125,7 @@ export function kernelTitle({ name, args }: OwnKernel): string {
 export function ownText(shown: Shown): string {
   const { kernel, profile } = shown;
   const hints = hintsOf(shown);
-  const warning = loadWarning(profile.others, 'measure again when they rest');
+  const warning = loadWarning(profile.others, 'measure again when the machine is idle');
   return [
     `\n${kernelTitle(kernel)}\n`,
     timesTable(shown),

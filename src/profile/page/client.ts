@@ -66,7 +66,7 @@ function sayFound(): void {
     if (found && !parent) us += totals[node]!;
     inside.push(parent || found);
   }
-  said.textContent = `${timeText(us)} in what is found, ${((100 * us) / totals[0]!).toFixed(1)} %`;
+  said.textContent = `${timeText(us)} in matching frames, ${((100 * us) / totals[0]!).toFixed(1)} %`;
 }
 
 /** A strip with the activity of a thread, which opens to show all of its stacks. */

@@ -82,7 +82,7 @@ function draw(extent: Extent, results: Results): Drawn {
         title: name,
         x: { label: 'simulated hosts', scale: logarithmic({ from: 2, to: most }, sizes) },
         y: {
-          label: 'the work of so many hosts',
+          label: 'speed-up, in hosts',
           scale: logarithmic({ from: 1, to: most }, [1, ...sizes]),
         },
         series: [perfect, ...series[i]!],

@@ -34,7 +34,7 @@ function draw(extent: Extent, results: Results): Drawn {
   return {
     finding: isShown
       ? 'After three killed hosts the model has the same bits'
-      : 'After three killed hosts the model is another one',
+      : 'After three killed hosts the model differs',
     detail:
       `The training began again ${hit!.restarts ?? 0} times from its last state, saved twice a second, and took ` +
       `${hitEnd!.toFixed(1)} s in place of ${calmEnd!.toFixed(1)} s. What was not saved yet is done again: there the curve steps back.`,

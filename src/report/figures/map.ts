@@ -161,7 +161,7 @@ function draw(extent: Extent, results: Results): Drawn {
   return {
     finding,
     detail:
-      `The greatest share of the trainings, by the ratio of a message to a push, is ${listed(calm)}.` +
+      `For each ratio of latency to push time, the worst training's time relative to bsp is ${listed(calm)}.` +
       `${stalls === undefined ? '' : ` While hosts stall, the first training needs ${listed(worstOf([stalls]))}.`} ` +
       `Two real hosts took this share of the time of bsp for a whole training: ${real.join('; ')}.`,
     isShown: expensive <= most.gain && greatest <= most.loss,
@@ -208,8 +208,8 @@ export function mapOfPrices(extent: Extent): Figure {
       `long as a push or longer, and nowhere more than ${most.loss}, when no host stalls`,
     measure: 'virtual time',
     method:
-      'Time until the objective is within 0.1 % of its optimum, with stale reads as a share of that with bsp. Both axes ' +
-      'go by the time of one clock: its computing, and one way over the network. Dots are measured on this machine.',
+      'Time until the objective is within 0.1 % of its optimum, essp relative to bsp. The axes are ' +
+      'the compute time of one clock and the one-way network latency. Dots are measured on this machine.',
     varied:
       `--latency ${latencies.join(', ')}; ${trainings.length} trainings; seeds ${seedsText(seeds)} in --seed and --sim-seed; ` +
       'one of them with --straggler, too',

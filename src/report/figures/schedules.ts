@@ -200,8 +200,8 @@ export function schedulesOfUpdates(extent: Extent): Figure {
   return {
     id: 'schedules',
     rule:
-      `other schedules need at least ${timesLeast} times the updates with every seed, and of updates with steps of full ` +
-      'length only those without the filter diverge',
+      `other schedules need at least ${timesLeast} times the updates with every seed, and undamped updates ` +
+      'diverge only without the filter',
     measure: 'counts',
     claim:
       'Variables that still move are worth more updates; those that depend on each other must not be updated ' +

@@ -100,7 +100,7 @@ export function topicsByRotation(all: Extent): Figure {
     measure: 'counts',
     claim: 'Workers that rotate over disjoint words find topics as good as one that samples alone.',
     method:
-      'Latent Dirichlet allocation with 20 topics on 6,720 pieces of speeches; the seeds show how far chance goes.',
+      'Latent Dirichlet allocation with 20 topics on 6,720 pieces of speeches; the seeds show the random variation.',
     varied: `--partitions ${own.map(({ parts }) => parts).join(', ')}; seeds ${seedsText(extent.seeds)}`,
     runs: own.flatMap((cut) => extent.seeds.map((seed) => runOf(extent, cut, seed))).reverse(),
   };

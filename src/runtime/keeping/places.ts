@@ -115,9 +115,12 @@ export function copyParts(arena: Arena, places: Places, parts: Parts): Kept['par
 
 /** The error for a state that does not fit this run: a program may train differently on one host and on several. */
 export function unfit({ hosts }: Kept, { cluster }: Pick<RunPlan, 'cluster'>): SystemError {
-  const rule = `the state is of a run on ${hosts} ${hosts === 1 ? 'host' : 'hosts'}`;
-  const found = `${cluster?.size ?? 1} would train in another way`;
-  return new SystemError('ERR_CONFIG', `${rule}, and ${found}: go on with as many as before`);
+  const rule = `the state is from a run on ${hosts} ${hosts === 1 ? 'host' : 'hosts'}`;
+  const found = `${cluster?.size ?? 1} would train differently`;
+  return new SystemError(
+    'ERR_CONFIG',
+    `${rule}, and ${found}: resume with the same number of hosts`,
+  );
 }
 
 /** Name of a part that each host has for itself; the part of rank 0 keeps its plain name. */

@@ -151,7 +151,10 @@ export async function loadRecords<Job>(directory: string): Promise<readonly Host
     const same = host.modelHash === first?.modelHash && host.threads.length === count;
     if (same && host.rank === rank) continue;
     const rule = `needs the records of all ${host.threads.length} hosts of one run`;
-    throw refuse(directory, `${rule}, and host-${rank} is of another one, or some are missing`);
+    throw refuse(
+      directory,
+      `${rule}, but host-${rank} belongs to another run, or some hosts are missing`,
+    );
   }
   return hosts;
 }

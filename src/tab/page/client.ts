@@ -133,7 +133,7 @@ async function predictionsPart({ files }: Outcome, task: Task): Promise<readonly
   const shown = { model, wanted, schema, columns, label, rowsAtOnce: 10 };
   const summary = await showPredictions(shown, tableIn(lines, columns), place, say);
   const note = 'It has learnt from these rows, so it knows them better than new ones.';
-  return [section('What it says of your rows', h('p', {}, `${summary} ${note}`), place)];
+  return [section('Predictions for your rows', h('p', {}, `${summary} ${note}`), place)];
 }
 
 async function show(outcome: Outcome, task: Task): Promise<void> {
@@ -172,7 +172,7 @@ function learn(task: Task): void {
         return showTable(answer.table, task);
       case 'step':
         tried += 1;
-        return say(`Tries models that suit the table … ${tried}`);
+        return say(`Trying models that suit the table … ${tried}`);
       case 'warning':
         return warnings.append(h('li', {}, answer.text));
       case 'failed':
@@ -184,7 +184,7 @@ function learn(task: Task): void {
   worker.addEventListener('message', ({ data }: MessageEvent<Answer>) => take(data));
   worker.addEventListener('error', ({ message }) => say(message, true));
   worker.postMessage(task);
-  say(`Reads ${task.name} …`);
+  say(`Reading ${task.name} …`);
   warnings.replaceChildren();
   result.replaceChildren();
 }

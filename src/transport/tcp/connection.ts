@@ -90,7 +90,7 @@ export class Connection {
     this.bytesReceived += chunk.length;
     this.#handlers.heard?.();
     const problem = this.#parser.feed(chunk);
-    if (problem !== undefined) this.#finish(`what came is refused: ${problem}`);
+    if (problem !== undefined) this.#finish(`invalid data received: ${problem}`);
   }
 
   write(frame: Frame): void {

@@ -153,7 +153,11 @@ export function call(work: Call, done: (result: Called) => void): () => void {
   });
   const ended = (why: string) => {
     const wordless = key.kind === 'plain' && theirs === undefined && socket.bytesWritten > 0;
-    fail(wordless ? `${why} before it said a word: has it a secret, and this end none?` : why);
+    fail(
+      wordless
+        ? `${why} before it sent anything: does it have a secret that this host lacks?`
+        : why,
+    );
   };
   const connection = new Connection(socket, key.checksums, { frame: onFrame, ended });
   socket.once(ready, () => connection.write(plainFrame('challenge', { nonce: own })));

@@ -177,7 +177,7 @@ async function enter({ options, key, self, door, repeats }: Joining): Promise<To
       if (nowMs() + pauseMs >= deadlineMs) {
         // A DNS failure is retried until the deadline: the name may be right, and rank 0's machine not up yet.
         const isUnknown = /ENOTFOUND|EAI_/.test(result.why);
-        const next = `\ncall rank 0 by a name or an address that all hosts know: ${host} is none`;
+        const next = `\n${host} cannot be resolved: give rank 0 a name or an address that all hosts know`;
         throw new SystemError('ERR_PEER_LOST', `${what}${isUnknown ? next : ''}`);
       }
       // At first it is normal that rank 0 is not listening yet.
@@ -323,7 +323,7 @@ class TcpMesh implements Mesh {
     if (join.incarnation !== peer.incarnation) {
       // A second process of the same rank was started by mistake: the first one is not affected.
       if (peer.isConnected)
-        return no(`rank ${join.rank} takes part already: each has its own rank`);
+        return no(`rank ${join.rank} is already connected: give each host its own rank`);
       no(`rank ${join.rank} is another process, and this run goes on without it`);
       return peer.restarted(join.incarnation);
     }

@@ -94,7 +94,7 @@ export class Peer {
   /** Another process of the same rank has connected: the session was with the old one. */
   restarted(incarnation: number): void {
     const { rank, config } = { rank: this.rank, config: this.#options.config };
-    this.#options.log(`rank ${rank} knocks again as another process`);
+    this.#options.log(`rank ${rank} is connecting again as a new process`);
     const numbers = { from: incarnation, to: config.incarnation, seq: 0, ack: 0, credit: 0 };
     const none = new Uint8Array(0);
     const frame: Frame = { kind: 'resume', ...numbers, header: none, payload: none };

@@ -51,7 +51,7 @@ function recordOf(
     restarts: restarts.count,
     objective: name === undefined ? null : { name: metricName(name), value: value ?? null },
     says: [
-      ...(restarts.count > 0 ? [`It has begun again: ${restarts.text.replace('\n', '; ')}.`] : []),
+      ...(restarts.count > 0 ? [`It has restarted: ${restarts.text.replace('\n', '; ')}.`] : []),
       ...[progress, hindrance].flatMap((sentence) => (sentence ? [textOf(sentence)] : [])),
     ],
     waits: waitsIn(run),

@@ -85,5 +85,5 @@ export async function readRecords(): Promise<readonly RunRecord[]> {
 const killed = (record: RunRecord): RunRecord => ({
   ...record,
   state: 'killed',
-  says: ['It was killed: nobody could say why it ended.', ...record.says],
+  says: ['It was killed before it could record a reason.', ...record.says],
 });

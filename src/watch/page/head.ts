@@ -75,7 +75,7 @@ function askedFor() {
   button.addEventListener('click', () => void copy(code, button));
   const line = h('p', { class: 'command' }, code, button);
   const options = h('dl', { class: 'numbers' });
-  const all = h('details', {}, h('summary', {}, 'All that it was asked for'), options);
+  const all = h('details', {}, h('summary', {}, 'All settings'), options);
   const element = h('div', { class: 'asked' }, line, all);
   return {
     element,

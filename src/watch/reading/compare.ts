@@ -72,8 +72,8 @@ export function commonScore(runs: readonly Named[]): string | undefined {
 /** Compares the final quality of models, if all have it. */
 function scoreComparison(runs: readonly Named[], differs: string): Sentence {
   const metric = commonScore(runs);
-  const why = `Runs with another ${differs} have other objectives`;
-  if (metric === undefined) return [`${why}, and say nothing else that compares them.`];
+  const why = `Runs with different ${differs} have different objectives`;
+  if (metric === undefined) return [`${why}, and share no other metric to compare.`];
   const sign = isBetterHigh(metric) ? -1 : 1;
   const ranked = runs
     .map(({ name, run }) => ({ name, value: scoresOf(run)[metric]! }))

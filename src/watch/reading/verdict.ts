@@ -185,7 +185,7 @@ function delayOf({ accounts: { all, now }, end }: Run, past: boolean): Sentence 
 export type Silence = 'lost' | 'unfinished';
 
 function goneSentence({ at }: Run, over: Silence, trend: Trend | undefined): Sentence {
-  const last = trend === undefined ? '' : ` Its last word: ${valueText(trend)}.`;
+  const last = trend === undefined ? '' : ` Last reported: ${valueText(trend)}.`;
   const [head, why] = {
     lost: ['Connection lost', 'the run was killed, or cannot be reached from here'],
     unfinished: ['No end', 'the run was killed, or still goes on'],

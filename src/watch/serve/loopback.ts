@@ -28,13 +28,13 @@ export function readRequest(
   { method, url = '', host = '' }: Asked,
   token: string,
 ): string | Refusal {
-  if (!ownNames.test(host)) return { status: 403, text: 'Only this computer is answered here.' };
+  if (!ownNames.test(host)) return { status: 403, text: 'Only requests to localhost are served.' };
   const [, given = '', ...path] = url.replace(/\?.*$/, '').split('/');
   // Compares hashes in constant time, so that timing reveals nothing about the token.
   if (!timingSafeEqual(hashOf(given), hashOf(token))) {
-    return { status: 404, text: 'The address needs all that perpetuum printed.' };
+    return { status: 404, text: 'Use the full address that perpetuum printed.' };
   }
-  if (method !== 'GET') return { status: 405, text: 'There is nothing here but to read.' };
+  if (method !== 'GET') return { status: 405, text: 'Only GET is allowed.' };
   return path.join('/');
 }
 
@@ -81,7 +81,7 @@ async function respond(
     if (response.writableEnded) response.setTimeout(limits.pageRequestMs);
   } catch (error) {
     if (response.headersSent) response.destroy();
-    else refuse(response, { status: 500, text: `This has no answer: ${String(error)}` });
+    else refuse(response, { status: 500, text: `Internal error: ${String(error)}` });
   }
 }
 

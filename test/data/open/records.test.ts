@@ -63,7 +63,7 @@ test('records: a doubt names the last column if no record decides which one it i
     '{"a": 2, "c": 3}',
   );
   assert.is(lines[0], 'a,b,c');
-  assert.match(notes.join(), /"c" is taken for the last column, not "b"; --label names/);
+  assert.match(notes.join(), /"c" is taken as the last column, not "b"; --label names/);
 });
 
 test('records: keys that are numbers, in the forms that pandas writes', async () => {

@@ -69,7 +69,7 @@ test('nmf, sparse coding: rows are sums of their vectors; learned distances have
     X.map((_, i) => i % 2),
   );
   const refused = await distance.inverseTransform([[1, 2]]).catch(({ message }: Error) => message);
-  assert.match(String(refused), /dml has no way back/);
+  assert.match(String(refused), /dml cannot reconstruct rows/);
 });
 
 test('an autoencoder restores what its loss says', async () => {

@@ -146,7 +146,10 @@ test('safetensors: columns with scales of their own do not go through pooling', 
     () => 'converted',
     (error: Error) => error.message,
   );
-  assert.match(message, /scales of their own, which a layer after pooling cannot take in/);
+  assert.match(
+    message,
+    /each column separately, which cannot be folded into a layer after pooling/,
+  );
 });
 
 test('safetensors: only networks', async () => {

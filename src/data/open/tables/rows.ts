@@ -49,6 +49,6 @@ export function flatten(
 export function lastColumnNotes(path: string, { names, rival }: Columns): readonly Note[] {
   if (rival === undefined) return [];
   const [last, other] = [names.at(-1) ?? '', rival].map((name) => `"${name}"`);
-  const text = `${path}: the records have no one order: ${last} is taken for the last column, not ${other}`;
+  const text = `${path}: the records order their keys differently: ${last} is taken as the last column, not ${other}`;
   return [{ text: `${text}; --label names the one to predict`, doubt: true }];
 }

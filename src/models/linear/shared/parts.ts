@@ -13,7 +13,7 @@ import { numbersHere } from './numbers.ts';
 /** @throws ERR_CONFIG unless all rows are in the memory of this host */
 export function checkParts({ world }: Session, { spill }: Samples, option: string): void {
   if (world.size === 1 && spill === undefined) return;
-  const rule = `${option} tries parts of the rows, which must lie in the memory of one host`;
+  const rule = `${option} holds out rows, so all rows must be in the memory of one host`;
   throw new SystemError('ERR_CONFIG', `${rule}: leave it out`);
 }
 

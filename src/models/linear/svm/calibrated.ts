@@ -5,7 +5,7 @@ import type { TrainedModel } from '../../contract/model.ts';
 /** Says why a machine has no probabilities, given its facts or its training options. Undefined if it has them. */
 export function uncalibrated(facts: TrainedModel['facts']): string | undefined {
   if (facts['calibrated'] === true || Number(facts['calibration-folds']) > 0) return undefined;
-  return 'its scores are not calibrated, which --calibration-folds 5 does in training';
+  return 'its scores are not calibrated; train it with --calibration-folds 5';
 }
 
 /** Maps a row's scores to logits, whose softmax gives the probabilities. */

@@ -58,7 +58,8 @@ export const svrOptions = {
   lambda: number('penalty on the weights: larger values give a simpler model', {
     above: 0,
     max: lambdaMax,
-    defaultText: '1 / rows, over the deviation of the labels where the loss is not squared',
+    defaultText:
+      '1 / rows; with the hinge loss also divided by the standard deviation of the labels',
   }),
   loss: byData(
     choice('hinge: max(0, |y − z| − ε); squared: its square', ['hinge', 'squared']),

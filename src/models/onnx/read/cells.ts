@@ -14,7 +14,7 @@ function filled(
       const [source, weight] = soleSource(column) ?? [];
       const isPlain = source?.kind === 'number' && source.fill === undefined;
       if (!isPlain || weight !== 1 || column.start !== 0) {
-        return refuseOperator(operation, 'fills gaps of columns that are changed before');
+        return refuseOperator(operation, 'imputes columns that were already transformed');
       }
       const codes = code === undefined || Number.isNaN(code) ? {} : { codes: [code] };
       return columnOf({ ...source, ...codes, fill: fill(i) });

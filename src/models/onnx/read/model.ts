@@ -110,9 +110,7 @@ function meaningOf(values: readonly Value[]): Meaning {
   }
   const scores = shares?.scores ?? label!.scores;
   if (label?.scores.some((score, k) => score !== scores[k]) === true) {
-    return refuse(
-      'its labels do not follow from its probabilities, as those of calibrated machines',
-    );
+    return refuse('its labels do not follow from its probabilities, as in a calibrated SVM');
   }
   const classes = label?.kind === 'label' ? label.classes : scores.map((_, k) => String(k));
   if (classes.length < 2) return refuse('it knows one class only');
@@ -198,7 +196,7 @@ function readTrees(table: readonly TableColumn[], meaning: Meaning): ReadModel {
   const isVoted = classes.length > 0 && how === 'plain';
   const second = isVoted || classes.length === 0 ? undefined : secondOf(meaning);
   const scores = second === undefined ? meaning.scores : [second];
-  if (how === 'chance' && second === undefined) return refuse('its probabilities have no sum of 1');
+  if (how === 'chance' && second === undefined) return refuse('its probabilities do not sum to 1');
   const ensemble = ensembleOf(scores)!;
   const columns = planColumns(table, comparedSources(ensemble), true);
   const trees = ensemble.trees.length;
@@ -232,7 +230,7 @@ function readTrees(table: readonly TableColumn[], meaning: Meaning): ReadModel {
 
 /** Reads clusters from squared distances, Σ x² − 2 Σ c x + Σ c², whose columns may be scaled. */
 function readClusters(table: readonly TableColumn[], distances: readonly Column[]): ReadModel {
-  const refuseOrder = () => refuse('its operator ArgMin orders something else than distances');
+  const refuseOrder = () => refuse('its operator ArgMin is not applied to distances');
   const squares = [...(distances[0]?.terms.keys() ?? [])].find((one) => one.kind === 'squares');
   if (squares === undefined || distances.some(({ terms }) => terms.get(squares) !== 1)) {
     return refuseOrder();
@@ -277,7 +275,7 @@ function readOutputs(table: readonly TableColumn[], outputs: readonly Value[]): 
 }
 
 const unknown =
-  'categories that the encoder does not know count as none of them, where scikit-learn ends with an error';
+  'unknown categories match none of the known ones; scikit-learn would raise an error';
 
 /** @throws ERR_DATA if the bytes are not an ONNX file, ERR_CONFIG if the model has no equivalent in this library */
 export function readOnnx(path: string, bytes: Uint8Array): ReadModel {

@@ -34,7 +34,7 @@ const cast: Read = ([value], operation) => {
     const [source] = soleSource(column) ?? [];
     return source?.kind === 'number' && source.isWhole;
   };
-  if (value?.kind === 'texts') return refuseOperator(operation, 'reads numbers in texts');
+  if (value?.kind === 'texts') return refuseOperator(operation, 'parses numbers from strings');
   if (value?.kind === 'columns' && isCut && !value.columns.every(isWhole)) {
     return refuseOperator(operation, 'cuts fractions off');
   }
@@ -46,7 +46,7 @@ const byColumns =
   (read: Read): Read =>
   (inputs, operation) =>
     operation.how.number('axis') === 0
-      ? refuseOperator(operation, 'goes by rows')
+      ? refuseOperator(operation, 'works across rows (axis 0)')
       : read(inputs, operation);
 
 /** For operators that work along rows (axis 0) by default, which is refused. */
@@ -54,7 +54,7 @@ const toldColumns =
   (read: Read): Read =>
   (inputs, operation) =>
     (operation.how.number('axis') ?? 0) === 0
-      ? refuseOperator(operation, 'goes by rows')
+      ? refuseOperator(operation, 'works across rows (axis 0)')
       : read(inputs, operation);
 
 /** Columns times `scale`, plus `start`. */
@@ -163,8 +163,7 @@ const numberBy =
 
 const normalizer: Read = ([value], operation) => {
   const isSum = operation.how.text('norm') === 'L1';
-  if (!isSum || value?.kind !== 'shares')
-    return refuseOperator(operation, 'changes rows by their length');
+  if (!isSum || value?.kind !== 'shares') return refuseOperator(operation, 'normalizes rows');
   return [
     value.how === 'chance' && !areOpposite(value.scores) ? { ...value, how: 'apart' } : value,
   ];

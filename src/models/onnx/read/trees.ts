@@ -67,7 +67,7 @@ function splitOf(
   if (source.kind === 'category' || source.kind === 'gap') {
     const [isIn, isOut] = [weight + column.start <= most, column.start <= most];
     if (source.kind === 'gap' || source.text === undefined || only !== undefined) {
-      return refuse('its trees ask for missing cells of a column');
+      return refuse('its trees split on whether a cell is missing');
     }
     if (isIn === isOut) return isIn ? yes : no;
     const children = isIn ? ([yes, no] as const) : ([no, yes] as const);
@@ -80,7 +80,8 @@ function splitOf(
   }
   const missingLeft = branch.missingYes;
   if (only !== undefined) {
-    if (source.kind !== 'code' || weight !== 1) return refuse('its trees ask for single numbers');
+    if (source.kind !== 'code' || weight !== 1)
+      return refuse('its trees test numbers for equality');
     const { codes, no: last } = chainFrom({ ...branch, only }, tree);
     // −1 stands for an empty set, as no category has this number.
     const left = codes.map((code) => code - column.start).filter((code) => code >= 0);

@@ -53,12 +53,10 @@ const remedies: Readonly<Record<string, string>> = {
 };
 
 /** @throws ERR_CONFIG with the name of the unsupported operator */
-export function refuseOperator(
-  { operator, outputs }: Operation,
-  why = 'is not among those that are read',
-): never {
+export function refuseOperator({ operator, outputs }: Operation, why = 'is not supported'): never {
   const place = outputs[0] === undefined ? '' : ` (of "${outputs[0]}")`;
-  const usual = 'linear models, trees and k-means of scikit-learn are, behind scalers and encoders';
+  const usual =
+    'supported: linear models, trees and k-means of scikit-learn, after scalers and encoders';
   const remedy = remedies[operator] ?? usual;
   throw new SystemError('ERR_CONFIG', `its operator ${operator}${place} ${why}\n${remedy}`);
 }

@@ -212,7 +212,7 @@ async function shownBy(
   if (await haveRoom(session, trained)) {
     return { shown: await wholeOf(session, trained), data, page };
   }
-  const lack = 'the hosts have no room for all topics each';
+  const lack = 'the whole model does not fit on each host';
   const left = page === undefined ? 'the table has no dates' : 'there is no page';
   session.warn(`${left}: ${lack}; use perpetuum topics`);
   const { dates: _, ...undated } = data;
@@ -275,7 +275,7 @@ export const lda = defineModel({
   state: ldaState,
   async test(session, trained, data): Promise<Metrics> {
     if (!(await haveRoom(session, trained, isOfWords))) {
-      const lack = 'the hosts have no room for the topics of all words each';
+      const lack = 'the topics of all words do not fit on each host';
       session.warn(`--test is not scored: ${lack}; use perpetuum evaluate`);
       return {};
     }

@@ -302,7 +302,7 @@ export const medlda = defineModel({
   everyday: ['topics', 'passes', 'page'],
   input: 'corpus',
   labels: 'class',
-  noProbabilities: 'what it compares classes by is no probability',
+  noProbabilities: 'its class scores are not probabilities',
   defaultPasses,
   options,
   unused: ({ page }) => ({

@@ -73,7 +73,7 @@ const options = {
   trees: integer('maximum number of rounds; each adds a tree, or one for each of several classes', {
     min: 1,
     max: 100_000,
-    defaultText: `${rounds.usual}; where --early-stopping finds their number ${rounds.found}`,
+    defaultText: `${rounds.usual}, or up to ${rounds.found} if --early-stopping chooses the number`,
   }),
   task: choice(
     'what is predicted; auto: what the labels are; ranking: the order of rows in groups',
@@ -128,7 +128,7 @@ const options = {
   columnSample: number('share of the columns that each tree samples', {
     above: 0,
     max: 1,
-    defaultText: `${plainTrees.columnSample}; for classes of up to 10,000 rows ${sampled.most}, with more than 10 columns less, down to ${sampled.least}, or 1, by trial, unless --depth is given`,
+    defaultText: `${plainTrees.columnSample}; for classification with up to 10,000 rows and no --depth, about ${sampled.columns} columns (a share of ${sampled.least} to ${sampled.most}), or all if a trial finds that better`,
   }),
   interactions: text('groups of columns that may interact; others act alone', {
     placeholder: 'A,B;C,D',
@@ -466,7 +466,7 @@ export const boosting = defineModel({
     };
   },
   startsAnew: ({ interval }) =>
-    interval === undefined ? undefined : 'trees of an interval are not added to',
+    interval === undefined ? undefined : 'a training with --interval cannot continue from a model',
   mustNotSpill({ weights, exposure, interval, validation, task }) {
     if (weights !== undefined || exposure !== undefined) return weightsInMemory;
     if (interval !== undefined) return '--interval keeps rows';

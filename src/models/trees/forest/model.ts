@@ -173,7 +173,7 @@ export const randomForest = defineModel({
     };
   },
   startsAnew: ({ interval }) =>
-    interval === undefined ? undefined : 'trees of an interval are not added to',
+    interval === undefined ? undefined : 'a training with --interval cannot continue from a model',
   mustNotSpill({ weights, interval }) {
     if (weights !== undefined) return weightsInMemory;
     return interval === undefined ? undefined : '--interval keeps rows';

@@ -73,7 +73,10 @@ function turnsOf(
   const byOutput = Array.from({ length: outputs }, (): CountedTree[] => []);
   for (const [i, tree] of trees.slice(0, ends?.[kept] ?? kept * each).entries()) {
     const own = byOutput[info[i] ?? 0];
-    if (own === undefined) throw new Error(`tree ${i} is of output ${info[i]}, of ${outputs}`);
+    if (own === undefined)
+      throw new Error(
+        `tree ${i} belongs to output ${info[i]}, but the number of outputs is ${outputs}`,
+      );
     own.push({ tree, weight: weights?.[i] ?? 1 });
   }
   const [first = []] = byOutput;
@@ -122,7 +125,7 @@ function textsOf(enc: readonly JsonCategories[]): ReadonlyMap<number, readonly s
 const messageOf = (cause: unknown) => (cause instanceof Error ? cause.message : String(cause));
 
 const earlyEnd = (path: string, { kept, all }: Turns) =>
-  `${path}: ${kept} of its ${all} turns count: it got no better after them`;
+  `${path}: only the first ${kept} of its ${all} rounds are used: it got no better after them`;
 
 /** The reason why trees of this library cannot represent a model; undefined if they can. */
 function unfitness({ gradient_booster: booster, learner_model_param: own }: JsonModel['learner']) {
@@ -147,7 +150,7 @@ export function readXgboost(path: string, text: string): ReadModel {
   // Detect UBJSON: after `{` it has a type marker, where JSON has a quotation mark.
   if (/^\{[a-zA-Z]/.test(text)) {
     const convert = "Booster(model_file='model.ubj').save_model('model.json')";
-    return refuse(`it is UBJSON, which this converts in Python: xgboost.${convert}`);
+    return refuse(`it is UBJSON; convert it to JSON in Python: xgboost.${convert}`);
   }
   let model: JsonModel;
   try {

@@ -64,7 +64,7 @@ export function objectivePanel(changed: () => void) {
       const notes = [
         ...(isBetterHigh(name) ? ['Higher is better'] : []),
         ...(isBetterLow(name) ? ['Lower is better'] : []),
-        ...(isNoisy ? ['Lines are means of the values around'] : []),
+        ...(isNoisy ? ['Lines are moving averages'] : []),
         ...(several && axis === 'time' ? ['Time counts from the first clock'] : []),
         ...(log ? ['The scale is logarithmic'] : []),
       ];
