@@ -80,7 +80,7 @@ export function needOf(
 
 /** The reason why a model needs memory even with its rows on disk. Messages add "in memory". */
 export const stateReason = ({ input }: Pick<LooseModel, 'input'>) =>
-  `what it keeps of each ${input === 'ratings' ? 'user and item' : 'row and column'} lies`;
+  `its state for each ${input === 'ratings' ? 'user and item' : 'row and column'} must be`;
 
 export const rowsNoun = ({ input }: Pick<LooseModel, 'input'>) =>
   input === 'ratings' ? input : 'rows';
