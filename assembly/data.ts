@@ -5,6 +5,7 @@
 // `openRow` turns a row of any storage into (column, value) pairs without zeros. So the models' kernels handle only one
 // format, and a row of pixels takes a fifth of the time if four fifths of its pixels are 0.
 
+import { TO_FRONT } from './front';
 import { high64, hsum64, low64 } from './simd';
 
 export const STORAGE_U8: i32 = 0;
@@ -76,26 +77,6 @@ export function directory_count(count: i32, wanted: i32, directory: usize): i32 
   return found;
 }
 
-/** Shuffle masks that move any subset of four lanes to the front. −1 is an empty lane. */
-const FRONT: usize = memory.data<i32>([
-  -1, -1, -1, -1,
-  0x03020100, -1, -1, -1,
-  0x07060504, -1, -1, -1,
-  0x03020100, 0x07060504, -1, -1,
-  0x0b0a0908, -1, -1, -1,
-  0x03020100, 0x0b0a0908, -1, -1,
-  0x07060504, 0x0b0a0908, -1, -1,
-  0x03020100, 0x07060504, 0x0b0a0908, -1,
-  0x0f0e0d0c, -1, -1, -1,
-  0x03020100, 0x0f0e0d0c, -1, -1,
-  0x07060504, 0x0f0e0d0c, -1, -1,
-  0x03020100, 0x07060504, 0x0f0e0d0c, -1,
-  0x0b0a0908, 0x0f0e0d0c, -1, -1,
-  0x03020100, 0x0b0a0908, 0x0f0e0d0c, -1,
-  0x07060504, 0x0b0a0908, 0x0f0e0d0c, -1,
-  0x03020100, 0x07060504, 0x0b0a0908, 0x0f0e0d0c,
-]);
-
 /**
  * Writes the nonzero pixels of a row of d bytes as pairs (column, scale·value); returns their number. Four pixels at
  * a time are written without a branch, because the edges of drawings cannot be predicted. Values after the last pair
@@ -112,7 +93,7 @@ function unpackU8(d: i32, x: usize, scale: f32, columns: usize, values: usize): 
     if (!mask) continue;
     let four = i32x4.add(i32x4.splat(at), i32x4(0, 1, 2, 3));
     for (let j: usize = 0; j < 16; j += 4) {
-      const order = v128.load(FRONT + (<usize>(mask & 15) << 4));
+      const order = v128.load(TO_FRONT + (<usize>(mask & 15) << 4));
       const ink = i32x4.extend_low_i16x8_u(i16x8.extend_low_i8x16_u(v128.load32_zero(x + at + j)));
       v128.store(columns + n, i8x16.swizzle(four, order));
       v128.store(values + n, i8x16.swizzle(f32x4.mul(scales, f32x4.convert_i32x4_u(ink)), order));

@@ -123,7 +123,6 @@ export function lda_sample(first: i32, last: i32, stateLow: i32, stateHigh: i32,
     const row = load<usize>(plan, ENTRIES) + (<usize>load<i32>(load<usize>(plan, ROWS) + (<usize>w << 2)) << 3);
     const length = load<usize>(plan, LENGTHS) + (<usize>w << 2);
     let listed = load<i32>(length), balance = 0;
-    const base = total;
     for (let j = 0; j < listed; j++) {
       const topic = load<i32>(row + (<usize>j << 3)), n = load<i32>(row + (<usize>j << 3), 4);
       const at = <usize>topic << 2, value = load<f32>(q + at);
@@ -249,7 +248,6 @@ export function lda_sample(first: i32, last: i32, stateLow: i32, stateHigh: i32,
       if (old < 0) balance--;
     }
     let kept = 0;
-    total = base;
     for (let j = 0; j < listed; j++) {
       const topic = load<i32>(found + (<usize>j << 2)), at = <usize>topic << 2;
       const n = load<i32>(counts + at), value = load<f32>(q + at);

@@ -12,14 +12,6 @@ import { openRow, rowColumns, rowValues } from '../data';
 import { leave, nextRandom, placeOf, rowAt } from './order';
 import { gapOf, LEAST, leastInUse, leaveOut, OUT, project, takeIn, thresholdOf, withMargins } from './simplex';
 
-/** counts[target] += the row's weight (f64), or 1 if `weights` is 0. */
-export function classes_count(count: i32, directory: usize, weights: usize, counts: usize): void {
-  for (let i = 0; i < count; i++) {
-    const cell = counts + (<usize>load<i32>(directory + (<usize>i << 4), 12) << 3);
-    store<f64>(cell, load<f64>(cell) + (weights ? load<f64>(weights + (<usize>i << 3)) : 1));
-  }
-}
-
 /** Initializes α ← c e_y, which corresponds to W = 0. costs: c for each row, here and below. */
 export function classes_begin(
   count: i32, directory: usize, K: i32, rowBytes: i32, costs: usize, alpha: usize,

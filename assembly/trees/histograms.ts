@@ -2,6 +2,7 @@
 //
 // For each column, a histogram has `size` cells, a power of two. The last one is for missing values: their bin, 255,
 // masked by size − 1, is its index.
+import { TO_FRONT } from '../front';
 import { MISSING } from './bins';
 
 /**
@@ -184,18 +185,6 @@ export function boost_merge(
 export function boost_rows(first: i32, last: i32, rows: usize): void {
   for (; first < last; first++, rows += 4) store<i32>(rows, first);
 }
-
-/** For each 4-bit lane mask, the swizzle that moves these lanes to the front. Never written. */
-const TO_FRONT: usize = memory.data<u32>([
-  0x03020100, 0x03020100, 0x03020100, 0x03020100, 0x03020100, 0x03020100, 0x03020100, 0x03020100,
-  0x07060504, 0x03020100, 0x03020100, 0x03020100, 0x03020100, 0x07060504, 0x03020100, 0x03020100,
-  0x0b0a0908, 0x03020100, 0x03020100, 0x03020100, 0x03020100, 0x0b0a0908, 0x03020100, 0x03020100,
-  0x07060504, 0x0b0a0908, 0x03020100, 0x03020100, 0x03020100, 0x07060504, 0x0b0a0908, 0x03020100,
-  0x0f0e0d0c, 0x03020100, 0x03020100, 0x03020100, 0x03020100, 0x0f0e0d0c, 0x03020100, 0x03020100,
-  0x07060504, 0x0f0e0d0c, 0x03020100, 0x03020100, 0x03020100, 0x07060504, 0x0f0e0d0c, 0x03020100,
-  0x0b0a0908, 0x0f0e0d0c, 0x03020100, 0x03020100, 0x03020100, 0x0b0a0908, 0x0f0e0d0c, 0x03020100,
-  0x07060504, 0x0b0a0908, 0x0f0e0d0c, 0x03020100, 0x03020100, 0x07060504, 0x0b0a0908, 0x0f0e0d0c,
-], 16);
 
 /** Appends the rows that `lanes` selects out of four to `to`, and returns the new end. Always writes 16 bytes. */
 @inline

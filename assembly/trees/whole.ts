@@ -9,6 +9,7 @@
 import { boost_find } from './find';
 import { boost_add } from './gradients';
 import { boost_clear, boost_fill, boost_merge, boost_part, boost_rows } from './histograms';
+import { field, place } from './job';
 import { sparse_column, sparse_fill, sparse_rest } from './sparse';
 import { CATEGORY, MISSING_LEFT } from './walk';
 
@@ -92,18 +93,6 @@ const SET: usize = 96;
 const LEAST_GAIN: f64 = 1e-10;
 /** Number of rows that are added up before the budget is checked again. */
 const CHUNK: i32 = 32_768;
-
-// @ts-ignore: decorator
-@inline
-function field(job: usize, name: usize): i32 {
-  return load<i32>(job + name);
-}
-
-// @ts-ignore: decorator
-@inline
-function place(job: usize, name: usize): usize {
-  return load<usize>(job + name);
-}
 
 // @ts-ignore: decorator
 @inline

@@ -58,7 +58,6 @@ export const modelArguments = {
   weights_round: ['n', 'x', 'out'],
   weights_narrow: ['rows', 'count', 'xStride', 'x', 'outStride', 'out'],
   weights_map: ['d', 'K', 'w', 'b', 'map', 'out'],
-  classes_count: ['count', 'directory', 'weights', 'counts'],
   classes_begin: ['count', 'directory', 'K', 'rowBytes', 'costs', 'alpha'],
   classes_ascent: ['first', 'last', 'groups', 'group', 'hop', 'start', 'mixed', 'storage', 'directory', 'd', 'scale', 'K', 'rowBytes', 'costs', 'inverse', 'boost', 'lanes', 'list', 'alpha', 'norms', 'w', 'line', 'work'],
   classes_measure: ['storage', 'first', 'count', 'directory', 'd', 'scale', 'K', 'rowBytes', 'costs', 'mask', 'alpha', 'w', 'line', 'listed', 'list', 'off', 'stride', 'held', 'work'],

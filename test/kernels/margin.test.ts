@@ -241,7 +241,7 @@ onEveryBuild('classes_ascent, classes_measure: α stays in its simplex, W belong
     const { code, directory, scale } = placeRows(lab, rows, storage);
     const costsAt = lab.input(Float64Array.from(rows.targets, (target) => costs[target]!));
     const counts = lab.output(new Float64Array(K));
-    lab.kernels.classes_count(count, directory, 0, counts);
+    lab.kernels.directory_weigh(count, directory, 0, counts);
     const often = every.map((k) => rows.targets.filter((target) => target === k).length);
     assert.equal([...lab.f64(counts, K)], often);
     const alpha = lab.output(count * rowBytes);

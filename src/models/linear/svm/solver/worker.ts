@@ -108,7 +108,7 @@ function open(ctx: Push, own: Unit): void {
       state.work,
     );
     const weights = weightsAt(data, first + row);
-    if (options.task !== 'numbers') kernels.classes_count(count, directory, weights, sums + 16);
+    if (options.task !== 'numbers') kernels.directory_weigh(count, directory, weights, sums + 16);
   });
   ctx.share('counts', partition * (K + 2) * 8, (K + 2) * 8);
   const { fold } = options;
