@@ -9,7 +9,7 @@ const isReader = (source) => source.startsWith('parse/') && source !== 'parse/im
 /** Models name the arguments of long calls: of solvers, and of other kernels with many arguments. */
 const isNamed = (source, count) =>
   /^(margin\/|logistic\/(ascent|rows)|linear\/(lasso|sweep)|models\/softmax-dual)/.test(source) ||
-  (/^(linear|logistic|models|trees|lda|medlda)\//.test(source) && count >= 9);
+  (!/^(wire|parse|nets)\//.test(source) && count >= 8);
 
 /** Name and arguments of each exported function of a source. */
 function kernelsOf(source) {

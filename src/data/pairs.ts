@@ -10,6 +10,7 @@ import type { Kernels } from '../memory/signatures.ts';
 import type { Ratings } from './dataset.ts';
 import { triple, ownRatingReader, type Column } from './rows/rating-reader.ts';
 import { mostOf, sumOf } from './lists.ts';
+import { call } from './parse/thread.ts';
 
 /** In the order of the kernel's `how`. */
 const ways = ['sum', 'mean', 'latest'] as const;
@@ -130,13 +131,14 @@ export function mergePairs(
     if (way === undefined) return 'refused';
     sums ||= arena.allocate(most * 8);
     others ||= way === 'sum' ? 0 : arena.allocate(most * 8);
-    const own = [from, to, base, ways.indexOf(way), cursors, first, sums, others] as const;
-    kernels.pairs_begin(from, to, base, ways.indexOf(way), cursors, sums, others);
-    each(['user', 'value', ...timed], () => kernels.pairs_add(line, ...own));
+    const how = ways.indexOf(way);
+    const own = { block: line, from, to, base, how, cursors, first, sums, others };
+    kernels.pairs_begin(from, to, base, how, cursors, sums, others);
+    each(['user', 'value', ...timed], () => call({ kernels }, 'pairs_add', own));
     kernels.pairs_turn(from, to, base, cursors);
     const least = hasReturns ? leastCount : -Infinity;
     // Times are moved with the remaining ratings, since later batches of users need them.
-    each([...triple, ...timed], () => kernels.pairs_keep(line, ...own, least), true);
+    each([...triple, ...timed], () => call({ kernels }, 'pairs_keep', { ...own, least }), true);
   }
   const seen = { users: users - idle, items: items - kernels.i32_count(items, 0, marks) };
   if (sums === 0) return { seen };

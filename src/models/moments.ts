@@ -10,6 +10,7 @@ import type { Session } from './contract/model.ts';
 import { bufferBytes, type Sketched } from './contract/needs.ts';
 import { cellsOf, runHere } from './contract/run.ts';
 import { partitionRows, storageCode, unpackBytes, weightsAt } from './rows.ts';
+import { call } from './call.ts';
 
 /** f64 cells per column, as in assembly/data.ts. In messages between hosts, the last cell holds the column index. */
 const momentCells = 4;
@@ -55,16 +56,16 @@ export const columnMoments = defineProgram<null, PartitionWork, Own>({
     state.rows.open(range);
     visitRows(state.rows, range, ({ first, last, directory }) => {
       ctx.poll();
-      kernels.columns_moments(
-        storageCode[data.storage],
-        last - first,
+      call(ctx, 'columns_moments', {
+        storage: storageCode[data.storage],
+        count: last - first,
         directory,
-        data.columns,
-        data.scale,
-        weightsAt(data, first),
+        d: data.columns,
+        scale: data.scale,
+        weights: weightsAt(data, first),
         moments,
-        state.work,
-      );
+        work: state.work,
+      });
     });
   },
 });

@@ -14,6 +14,10 @@ import { openRooms, spare, type Room } from './rooms.ts';
 import type { BlockSource } from './blocks.ts';
 import type { Arena } from '../../memory/arena.ts';
 import { mostOf } from '../lists.ts';
+import { modelArguments } from '../../memory/model-arguments.ts';
+import { callsBy } from '../../memory/named.ts';
+
+const call = callsBy(modelArguments);
 
 /** Bytes read at once: few enough to stay in a core's cache until they are used. */
 const readBytes = 1 << 20;
@@ -114,8 +118,17 @@ function scaleBlock(
     kernels.entries_standardize(nonzeros, index + before, value + before, factors);
     return block;
   }
-  const from = [storageCode[storage], rows, data.columns, stride, scale, x] as const;
-  kernels.rows_standardize(...from, factors, data.stride, to);
+  call({ kernels }, 'rows_standardize', {
+    storage: storageCode[storage],
+    rows,
+    d: data.columns,
+    stride,
+    scale,
+    x,
+    factors,
+    outStride: data.stride,
+    out: to,
+  });
   return { ...block, x: to };
 }
 

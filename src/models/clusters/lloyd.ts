@@ -86,8 +86,18 @@ export const kmeansProgram = mapRows({
       const { count, at, sums, work, weights, each, shuffle } = rows;
       const [scales, means] = options.places;
       if (shuffles) shuffle();
-      each({}, (some, place) =>
-        kernels.rows_distances(...some, scales, means, place('norms'), work),
+      each({}, ([storage, size, directory, d, scale], place) =>
+        call({ kernels }, 'rows_distances', {
+          storage,
+          count: size,
+          directory,
+          d,
+          scale,
+          s: scales,
+          point: means,
+          out: place('norms'),
+          work,
+        }),
       );
       arena.f32.fill(1, at('near') / 4, at('near') / 4 + count);
       const own = arena.f64.subarray(weights / 8, weights / 8 + count);

@@ -4,6 +4,7 @@ import { drawIndex, type Prng } from '../../base/prng.ts';
 import type { Context } from '../../program/program.ts';
 import type { AllRows, Call } from '../map-rows.ts';
 import type { Stepping } from '../phases.ts';
+import { call } from '../call.ts';
 
 type Drawing = {
   readonly rows: AllRows<{ count(ctx: never, rows: never): void }>;
@@ -51,7 +52,17 @@ export function* drawSeeds(
     let [least, best] = [Infinity, near];
     for (let turn = 0; turn < tries; turn++) {
       const seed = seeds + drawIndex(prng, mass) * columns * 4;
-      kernels.rows_distances(1, drawn, entries, columns, 1, scales, seed, distances, work);
+      call(ctx, 'rows_distances', {
+        storage: 1,
+        count: drawn,
+        directory: entries,
+        d: columns,
+        scale: 1,
+        s: scales,
+        point: seed,
+        out: distances,
+        work,
+      });
       const now = near.map((distance, i) => Math.min(distance, arena.f64[distances / 8 + i]!));
       const left = now.reduce((sum, distance, i) => sum + distance * members[i]!, 0);
       if (left >= least) continue;

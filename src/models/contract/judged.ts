@@ -5,6 +5,7 @@ import type { Session } from './model.ts';
 import type { Metrics } from './options.ts';
 import type { ClassPredictions } from './predictions.ts';
 import { bufferOf, sumsBytes } from './run.ts';
+import { call } from '../call.ts';
 
 /** Buffers for the predictions, and for the sums of each partition. `K`: number of classes, 0 for regression. */
 export const judgedBuffers = (rows: number, K: number, partitions: number) => [
@@ -26,11 +27,29 @@ export function judgeRows(
   const { K, width, link, base, factors, scores, sums } = by;
   if (K === 0) {
     const numbers = buffer('numbers') + row * 8;
-    kernels.trees_numbers(count, directory, link, base, scores, factors, numbers, sums);
+    call({ kernels }, 'trees_numbers', {
+      count,
+      directory,
+      link,
+      base,
+      scores,
+      factors,
+      numbers,
+      sums,
+    });
     return;
   }
-  const to = [buffer('probabilities') + row * K * 4, buffer('classes') + row * 4] as const;
-  kernels.trees_classes(count, directory, K, width, link, scores, ...to, sums);
+  call({ kernels }, 'trees_classes', {
+    count,
+    directory,
+    K,
+    width,
+    link,
+    scores,
+    probabilities: buffer('probabilities') + row * K * 4,
+    best: buffer('classes') + row * 4,
+    sums,
+  });
 }
 
 /** Metrics from the four sums that the kernel returns. */

@@ -14,6 +14,7 @@ import { gemmWorkBytes, panelBytes } from '../../memory/products.ts';
 import type { Context } from '../../program/program.ts';
 import { storageCode } from '../rows.ts';
 import type { RowArguments } from '../map-rows.ts';
+import { call } from '../call.ts';
 
 type Tools = Pick<Context<unknown>, 'kernels'>;
 type Data = Pick<Samples, 'storage' | 'columns'>;
@@ -97,11 +98,56 @@ export type Workspace = {
   readonly sums: number;
 };
 
+/** The two products of a block of dense rows. `gemm`: address of the kernel's work memory. */
+function denseProducts(
+  ctx: Tools,
+  {
+    count,
+    d,
+    width,
+    x,
+    z,
+    gemm,
+  }: Readonly<Record<'count' | 'd' | 'width' | 'x' | 'z' | 'gemm', number>>,
+): Pick<Block, 'times' | 'add'> {
+  const [zBytes, xBytes] = [width * 4, lengthFor(d) * 4];
+  return {
+    times: ({ panels: of }) =>
+      call(ctx, 'gemm', {
+        transposed: 0,
+        add: 0,
+        m: count,
+        n: width,
+        k: d,
+        aBytes: xBytes,
+        A: x,
+        panels: of,
+        cBytes: zBytes,
+        C: z,
+        work: gemm,
+      }),
+    add: (of) =>
+      call(ctx, 'gemm', {
+        transposed: 0,
+        add: 1,
+        m: count,
+        n: d,
+        k: width,
+        aBytes: zBytes,
+        A: z,
+        panels: of,
+        cBytes: xBytes,
+        C: x,
+        work: gemm,
+      }),
+  };
+}
+
 export function eachBlock(
   ctx: Tools & Pick<Context<unknown>, 'poll'>,
   [storage, all, directory, d, scale]: RowArguments,
   { width, work, origin, sums }: Workspace,
-  call: (block: Block) => void,
+  visit: (block: Block) => void,
 ): void {
   const { kernels } = ctx;
   const [zBytes, xBytes] = [width * 4, lengthFor(d) * 4];
@@ -114,7 +160,7 @@ export function eachBlock(
     const count = Math.min(own.rows, all - first);
     const entries = directory + first * 16;
     if (isSparse) {
-      call({
+      visit({
         first,
         count,
         x,
@@ -127,18 +173,28 @@ export function eachBlock(
     }
     ctx.poll();
     kernels.rows_floats(storage, count, entries, d, scale, origin, x);
-    call({
+    visit({
       first,
       count,
       x,
       z,
-      times: ({ panels: of }) =>
-        kernels.gemm(0, 0, count, width, d, xBytes, x, of, zBytes, z, gemm),
-      add: (of) => kernels.gemm(0, 1, count, d, width, zBytes, z, of, xBytes, x, gemm),
+      ...denseProducts(ctx, { count, d, width, x, z, gemm }),
       collect(from = z) {
         kernels.gemm_pack(0, count, width, zBytes, from, panels);
         const add = collected === 0 ? 0 : 1;
-        kernels.gemm(1, add, d, width, count, xBytes, x, panels, zBytes, floats, gemm);
+        call(ctx, 'gemm', {
+          transposed: 1,
+          add,
+          m: d,
+          n: width,
+          k: count,
+          aBytes: xBytes,
+          A: x,
+          panels,
+          cBytes: zBytes,
+          C: floats,
+          work: gemm,
+        });
         collected += count;
       },
     });

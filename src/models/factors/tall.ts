@@ -2,6 +2,7 @@
 // assembly/linalg/basis.ts and eigen.ts.
 import type { Context } from '../../program/program.ts';
 import { align } from '../../memory/address.ts';
+import { call } from '../call.ts';
 
 /** Address of a matrix, and its row stride in bytes. */
 export type Tall = { readonly at: number; readonly rowBytes: number };
@@ -27,7 +28,16 @@ export function openTall(
     /** Aᵀ B, where A has m columns and B has n. */
     cross(A: Tall, m: number, B: Tall, n: number): Cell {
       const columns = even(n);
-      kernels.basis_cross(d, m, A.rowBytes, A.at, columns, B.rowBytes, B.at, work);
+      call({ kernels }, 'basis_cross', {
+        d,
+        m,
+        aBytes: A.rowBytes,
+        A: A.at,
+        n: columns,
+        bBytes: B.rowBytes,
+        B: B.at,
+        out: work,
+      });
       const cells = f64.slice(work / 8, work / 8 + m * columns);
       return (i, j) => cells[i * columns + j]!;
     },
@@ -37,8 +47,18 @@ export function openTall(
       for (let i = 0; i < m; i++) {
         for (let j = 0; j < columns; j++) f64[work / 8 + i * columns + j] = j < n ? U(i, j) : 0;
       }
-      const own = [A.rowBytes, A.at, columns, work, add ? 1 : 0] as const;
-      kernels.basis_times(d, m, ...own, to.rowBytes, to.at, side);
+      call({ kernels }, 'basis_times', {
+        d,
+        m,
+        aBytes: A.rowBytes,
+        A: A.at,
+        n: columns,
+        U: work,
+        add: add ? 1 : 0,
+        cBytes: to.rowBytes,
+        C: to.at,
+        work: side,
+      });
     },
     eigen(n: number, matrix: Cell): Eigen {
       for (let i = 0; i < n; i++) {

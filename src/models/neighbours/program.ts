@@ -116,7 +116,7 @@ export const neighboursFind = defineProgram<FindOptions, PartitionWork, FindStat
   },
   start: openState,
   push(ctx, { partition }) {
-    const { arena, kernels, options, state } = ctx;
+    const { arena, options, state } = ctx;
     const { choices, K, own, targets, weights, votes, kept } = options;
     const isNearer = votes === 'nearer';
     const most = listed(options);
@@ -134,9 +134,29 @@ export const neighboursFind = defineProgram<FindOptions, PartitionWork, FindStat
         arena.copy(ctx.buffer('near') + (first + i) * kept * 8, from, kept * 8);
       }
       choices.forEach((choice, i) => {
-        const found = [count, most, choice, lists, targets, weights, K] as const;
-        if (isNearer) kernels.near_shares(...found, sharedVotes, scores);
-        else kernels.near_votes(...found, scores);
+        if (isNearer)
+          call(ctx, 'near_shares', {
+            count,
+            k: most,
+            most: choice,
+            lists,
+            targets,
+            weights,
+            K,
+            prior: sharedVotes,
+            scores,
+          });
+        else
+          call(ctx, 'near_votes', {
+            count,
+            k: most,
+            most: choice,
+            lists,
+            targets,
+            weights,
+            K,
+            scores,
+          });
         const link = linkCode[isNearer && K > 0 ? 'softmax' : 'votes'];
         const by = { K, width: K, link, base: 0, factors: 0, scores, sums: sums + i * sumsBytes };
         judgeRows(ctx, { row: first, count, directory }, by);

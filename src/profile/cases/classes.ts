@@ -2,6 +2,7 @@
 import { gramWorkBytes } from '../../memory/products.ts';
 import type { Cases } from '../case.ts';
 import { jumpOf, type Lab } from '../kernel-lab.ts';
+import { call } from '../../models/call.ts';
 
 const K = 4;
 const rowBytes = 4 * K;
@@ -46,8 +47,21 @@ function dual(lab: Lab, entries: number) {
     number,
   ];
   const alpha = lab.room(bytes * rows);
-  const at = [dots, norms, alpha, negEntropy, work] as const;
-  lab.kernels.mlr_dual_start(2, rows, data.directory, d, 1, bytes, 0, 0, ...at);
+  call(lab, 'mlr_dual_start', {
+    storage: 2,
+    count: rows,
+    directory: data.directory,
+    d,
+    scale: 1,
+    rowBytes: bytes,
+    mean: 0,
+    M: 0,
+    dots,
+    norms,
+    alpha,
+    negEntropy,
+    work,
+  });
   return {
     ...data,
     first: 0,

@@ -1,6 +1,7 @@
 // Timing cases for the kernels of support vector machines: see ../cases.ts.
 import type { Cases } from '../case.ts';
 import { jumpOf, type Lab } from '../kernel-lab.ts';
+import { call } from '../../models/call.ts';
 
 /** Number of columns. */
 const d = 16;
@@ -20,8 +21,21 @@ function inside(lab: Lab, elements: number) {
   };
   const [costs, w] = [lab.doubles(rows, () => 1), lab.doubles(d + 1)];
   const [sides, z, work] = [lab.room(24 * rows), lab.room(24 * rows), lab.workFor(d, 64)];
-  const loss = [data.wanted, data.epsilon, costs] as const;
-  lab.kernels.interior_begin(1, rows, directory, d, 1, ...loss, w, 0.1, sides, z, work);
+  call(lab, 'interior_begin', {
+    storage: 1,
+    count: rows,
+    directory,
+    d,
+    scale: 1,
+    wanted: data.wanted,
+    epsilon: data.epsilon,
+    costs,
+    w,
+    delta: 0.1,
+    sides,
+    z,
+    work,
+  });
   return {
     ...data,
     costs,
@@ -45,7 +59,17 @@ function ascent(lab: Lab, entries: number) {
   const groups = Math.ceil(rows / 32);
   const [norms, sums] = [lab.room(8 * rows), lab.room(16)];
   const work = lab.workFor(columns, 0);
-  lab.kernels.margin_open(2, rows, directory, columns, 1, 1, norms, sums, work);
+  call(lab, 'margin_open', {
+    storage: 2,
+    count: rows,
+    directory,
+    d: columns,
+    scale: 1,
+    wanted: 1,
+    norms,
+    sums,
+    work,
+  });
   const own = {
     beta: lab.room(8 * rows),
     w: lab.room(8 * (columns + 1)),

@@ -1,6 +1,7 @@
 // Timing cases for the kernels of topic models: see ../cases.ts.
 import type { Cases } from '../case.ts';
 import type { Lab } from '../kernel-lab.ts';
+import { call } from '../../models/call.ts';
 
 /** Number of topics, tokens per document (all different words), and mean tokens per word. */
 const [K, each, perWord] = [128, 64, 32];
@@ -41,10 +42,22 @@ const passOf = (listed: number, plan: number) => {
 function exact(lab: Lab, tokens: number) {
   const { kernels } = lab;
   const { documents, words, listed, size, bags, counts, table } = corpus(lab, tokens);
-  const [rowStart, , count] = bags;
+  const [rowStart, index, count] = bags;
   const bytes = kernels.lda_document_bytes(0, documents, K, 2 ** 20, rowStart, count);
   const [at, places, z] = [lab.room(bytes), lab.room(4 * size), lab.room(4 * size)];
-  kernels.lda_place(0, documents, K, 0, ...bags, counts, at, places, z);
+  call(lab, 'lda_place', {
+    first: 0,
+    last: documents,
+    k: K,
+    place: 0,
+    rowStart,
+    index,
+    count,
+    cursors: counts,
+    documents: at,
+    places,
+    topics: z,
+  });
   const plan = lab.plan([...headOf(lab, [places, z], table), at], [beta, words * beta]);
   kernels.lda_begin(plan);
   kernels.lda_sample(0, listed, 3, 4, plan);
@@ -57,10 +70,21 @@ const visit = 16_384;
 function proposals(lab: Lab, tokens: number) {
   const { kernels } = lab;
   const { documents, words, listed, size, bags, counts, table } = corpus(lab, tokens);
-  const [rowStart, , count] = bags;
+  const [rowStart, index, count] = bags;
   const bytes = kernels.lda_mh_bytes(0, documents, K, 2 ** 20, rowStart, count);
   const [at, places] = [lab.room(bytes), lab.room(4 * size)];
-  kernels.lda_mh_place(0, documents, K, 0, ...bags, counts, at, places);
+  call(lab, 'lda_mh_place', {
+    first: 0,
+    last: documents,
+    k: K,
+    place: 0,
+    rowStart,
+    index,
+    count,
+    cursors: counts,
+    documents: at,
+    places,
+  });
   const own = [visit, K, K, 2 * K + 2, 2 * K, K].map((cells) => lab.room(4 * cells));
   const plan = lab.plan(
     [...headOf(lab, [places, 0], table), at],

@@ -1,6 +1,7 @@
 // Timing cases for the kernels that grow trees: see ../cases.ts.
 import type { Cases } from '../case.ts';
 import type { Lab } from '../kernel-lab.ts';
+import { call } from '../../models/call.ts';
 
 /** Columns, and bins of each. */
 const [d, bins] = [16, 64];
@@ -90,18 +91,18 @@ export const trees: Cases = {
     copiesLittle: true,
     args(lab, count) {
       const { size, cells, ...rows } = histogram(lab, 512, count);
-      lab.kernels.boost_fill(
-        rows.count,
-        rows.rows,
-        rows.gradients,
-        count,
-        rows.n,
-        count,
-        rows.bins,
+      call(lab, 'boost_fill', {
+        count: rows.count,
+        rows: rows.rows,
+        gradients: rows.gradients,
+        d: count,
+        n: rows.n,
+        width: count,
+        bins: rows.bins,
         size,
         cells,
-        rows.work,
-      );
+        work: rows.work,
+      });
       // 1/gScale, 1/hScale, λ, the minimum H of a child, and the bounds on leaf values.
       const fields = [1 / 1024, 1 / 1024, 1, 1, -Infinity, Infinity];
       return {

@@ -90,7 +90,7 @@ export function openColumns(ctx: Scheduler, shape: Shape, gaps: boolean) {
       kernels.basis_floats(width, width, ones, width * 8, moments, gram);
       const nonnegative = signed ? 0 : 1;
       if (atoms) {
-        kernels.atoms_descend(d, k, width, gram, nonnegative, 3, A, V);
+        call(ctx, 'atoms_descend', { d, k, width, S: gram, nonnegative, sweeps: 3, A, V });
         return;
       }
       call(ctx, solver === 'multiplicative' ? 'codes_scale' : 'codes_descend', {

@@ -21,6 +21,7 @@ import { eachBlock, factorBytes, productBytes } from '../products.ts';
 import { fill, makeAtoms, openColumns } from './columns.ts';
 import { cellsOf, settling, shapeOf, sumsAt, type FactorizeOptions } from './layout.ts';
 import { squaresOf, encode, solveDivergence } from './encode.ts';
+import { call } from '../../call.ts';
 
 type Pass = {
   /** Initial value of every w. If undefined, w continues from the previous pass. */
@@ -158,16 +159,28 @@ export const factorizeRows = mapRows({
     coding +
     Math.max(productBytes(data, width), unpackBytes(data as Samples, width * 4)),
   maps: {
-    extent({ kernels }, { each, sums, work }) {
-      each({}, (rows, _, weights) => kernels.rows_extent(...rows, weights, sums, work));
+    extent(ctx, { each, sums, work }) {
+      each({}, ([storage, count, directory, d, scale], _, weights) =>
+        call(ctx, 'rows_extent', { storage, count, directory, d, scale, weights, sums, work }),
+      );
     },
     /** Computes sampling weights of the rows, by their lengths. */
     sizes(ctx, { each, sums, work }) {
-      const { arena, kernels } = ctx;
+      const { arena } = ctx;
       const [ones, zeros] = [ctx.buffer('products'), ctx.buffer('origin')];
-      each({}, (rows, at, weights) => {
-        kernels.rows_distances(...rows, ones, zeros, at('norms'), work);
-        for (let i = 0; i < rows[1]; i++) {
+      each({}, ([storage, count, directory, d, scale], at, weights) => {
+        call(ctx, 'rows_distances', {
+          storage,
+          count,
+          directory,
+          d,
+          scale,
+          s: ones,
+          point: zeros,
+          out: at('norms'),
+          work,
+        });
+        for (let i = 0; i < count; i++) {
           const size = Math.fround(arena.f64[at('norms') / 8 + i]!);
           arena.f32[at('sizes') / 4 + i] = size;
           arena.f64[sums / 8]! += weights === 0 ? size : size * arena.f64[weights / 8 + i]!;

@@ -16,6 +16,7 @@ import {
   type Columns,
   type FiledColumns,
 } from './column-file.ts';
+import { call } from '../../call.ts';
 
 type Tools = Pick<Context<unknown>, 'arena' | 'kernels' | 'scratch' | 'poll'>;
 
@@ -90,8 +91,16 @@ export function buildColumns(ctx: Tools, data: Samples, source: Source): Columns
     for (let j = 0; j < columns; j++) f32[x / 4 + j * length + i] = 0;
   }
   for (const [count, first, at] of chunks) {
-    const some = [storageCode[data.storage], count, first, at] as const;
-    ctx.kernels.columns_transpose(...some, columns, scale, length, x);
+    call(ctx, 'columns_transpose', {
+      storage: storageCode[data.storage],
+      count,
+      first,
+      directory: at,
+      columns,
+      scale,
+      stride: length,
+      x,
+    });
   }
   const places = { place: 0, starts: 0, entries: 0, x };
   return { rows, columns, nonzeros: rows * columns, dense: true, length, places };
@@ -247,11 +256,28 @@ export function moments(ctx: Tools, columns: Columns, wanted: Moments): void {
   for (const { first, count, place, starts, entries, x } of pieces(ctx, columns, 'all')) {
     if (dense) {
       const skip = (at: number) => (at === 0 ? 0 : at + first * 8);
-      const out = [weights, skip(centres), skip(sums), skip(squares)] as const;
-      ctx.kernels.columns_moments_dense(count, rows, length, x, ...out);
+      call(ctx, 'columns_moments_dense', {
+        columns: count,
+        rows,
+        stride: length,
+        x,
+        weights,
+        centres: skip(centres),
+        sums: skip(sums),
+        squares: skip(squares),
+      });
     } else {
-      const piece = [place, starts, entries] as const;
-      ctx.kernels.columns_moments_sparse(count, total, ...piece, weights, centres, sums, squares);
+      call(ctx, 'columns_moments_sparse', {
+        count,
+        total,
+        order: place,
+        starts,
+        entries,
+        weights,
+        centres,
+        sums,
+        squares,
+      });
     }
   }
 }

@@ -3,6 +3,7 @@
 //
 //   { weights: columns × f32, intercept } ─▶ scores: rows × f64      sums: Σ (y − s)², Σ y, Σ y²
 import { mapOnce } from '../../map-rows.ts';
+import { call } from '../../call.ts';
 
 export type LinearScoreOptions = {
   /** Byte offset of the weights in the shared memory. */
@@ -14,10 +15,22 @@ export const linearScore = mapOnce<LinearScoreOptions>({
   name: 'linear-score',
   perRow: () => ({ scores: 8 }),
   sums: 3,
-  map({ kernels, options }, { each, sums, work }) {
-    const { weights, intercept } = options;
-    each({}, (rows, at, costs) => {
-      kernels.linear_scores(...rows, costs, weights, intercept, at('scores'), sums, work);
+  map(ctx, { each, sums, work }) {
+    const { weights, intercept } = ctx.options;
+    each({}, ([storage, count, directory, d, scale], at, costs) => {
+      call(ctx, 'linear_scores', {
+        storage,
+        count,
+        directory,
+        d,
+        scale,
+        weights: costs,
+        w: weights,
+        intercept,
+        scores: at('scores'),
+        sums,
+        work,
+      });
     });
   },
 });

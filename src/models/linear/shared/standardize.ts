@@ -11,6 +11,7 @@ import { runHere } from '../../contract/run.ts';
 import { storageCode } from '../../rows.ts';
 import { columnScales, spreadOf } from '../../moments.ts';
 import { align } from '../../../memory/address.ts';
+import { call } from '../../call.ts';
 
 export const standardizeOption = {
   standardize: alikeFlag('scale columns to the same spread, so that units do not matter'),
@@ -55,17 +56,17 @@ export const standardizeColumns = defineProgram<ScaleOptions, PartitionWork, nul
       for (let done = 0; done < rows; done += most) {
         ctx.poll();
         const from = x + done * stride * (storage === 'u8' ? 1 : 4);
-        kernels.rows_standardize(
-          storageCode[storage],
-          Math.min(most, rows - done),
-          columns,
+        call(ctx, 'rows_standardize', {
+          storage: storageCode[storage],
+          rows: Math.min(most, rows - done),
+          d: columns,
           stride,
           scale,
-          from,
+          x: from,
           factors,
-          options.stride,
-          out + done * options.stride * 4,
-        );
+          outStride: options.stride,
+          out: out + done * options.stride * 4,
+        });
       }
     }
   },

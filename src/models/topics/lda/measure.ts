@@ -20,6 +20,7 @@ import {
 } from './layout.ts';
 import { documentsOf } from './windows.ts';
 import { openBlock } from './words.ts';
+import { call } from '../../call.ts';
 
 /** Minimum α of a topic, so that a topic without tokens can gain some again. */
 const alphaMin = 1e-6;
@@ -50,7 +51,7 @@ function clearTotals(ctx: LdaContext, name: Totals, part: number): number {
  * sums.
  */
 export function measureDocuments(ctx: LdaContext, part: number, window: number): boolean {
-  const { kernels, arena } = ctx;
+  const { arena } = ctx;
   const { topics, bits } = ctx.state.shape;
   const own = lineOf(ctx, part);
   const sums = sumsAt(ctx, part);
@@ -59,16 +60,16 @@ export function measureDocuments(ctx: LdaContext, part: number, window: number):
     clearTotals(ctx, 'documentTotals', part);
   }
   ctx.share('sums', sums - ctx.buffer('sums'), sumCells * 8);
-  const lost = kernels.lda_documents(
-    own[line.count]!,
-    topics,
+  const lost = call(ctx, 'lda_documents', {
+    count: own[line.count]!,
+    k: topics,
     bits,
-    resultsOf(ctx)[result.alphaSum]!,
-    own[line.documents]!,
-    ctx.buffer('alpha'),
-    ownTotals(ctx, 'documentTotals', part),
+    alphaSum: resultsOf(ctx)[result.alphaSum]!,
+    documents: own[line.documents]!,
+    alpha: ctx.buffer('alpha'),
+    totals: ownTotals(ctx, 'documentTotals', part),
     sums,
-  );
+  });
   return lost === 0;
 }
 
@@ -77,17 +78,17 @@ export function measureBlock(ctx: LdaContext, part: number): boolean {
   const { count, rows, lengths, entries } = openBlock(ctx, part);
   const sums = sumsAt(ctx, part);
   ctx.share('sums', sums - ctx.buffer('sums'), sumCells * 8);
-  const lost = ctx.kernels.lda_words(
-    0,
-    count,
-    resultsOf(ctx)[result.beta]!,
-    ctx.pieces('tokens').at(part),
+  const lost = call(ctx, 'lda_words', {
+    first: 0,
+    last: count,
+    beta: resultsOf(ctx)[result.beta]!,
+    counts: ctx.pieces('tokens').at(part),
     rows,
     lengths,
     entries,
-    clearTotals(ctx, 'wordTotals', part),
-    sums + sum.words * 8,
-  );
+    totals: clearTotals(ctx, 'wordTotals', part),
+    sums: sums + sum.words * 8,
+  });
   return lost === 0;
 }
 
@@ -175,16 +176,16 @@ export function exportDocuments(ctx: LdaContext, part: number): void {
   let [document, end] = [first, sumBefore(ctx, part, sum.documentEntries)];
   for (let window = 0; window < ctx.options.windows; window++) {
     const own = lines(window);
-    end = ctx.kernels.lda_export_documents(
-      own[line.count]!,
-      topics,
+    end = call(ctx, 'lda_export_documents', {
+      count: own[line.count]!,
+      k: topics,
       bits,
-      end,
-      own[line.documents]!,
-      starts + document * 4,
-      ctx.buffer('docTopics') - before * 4,
-      ctx.buffer('docCounts') - before * 4,
-    );
+      place: end,
+      documents: own[line.documents]!,
+      starts: starts + document * 4,
+      topics: ctx.buffer('docTopics') - before * 4,
+      counts: ctx.buffer('docCounts') - before * 4,
+    });
     document += own[line.count]!;
   }
   arena.i32[starts / 4 + last] = end;

@@ -39,7 +39,8 @@ type Scratch = {
 
 export type Sampler = {
   readonly documentBytes: Kernels['lda_document_bytes'];
-  readonly place: Kernels['lda_place'];
+  /** Name of the kernel that lays out the documents. */
+  readonly place: 'lda_place' | 'lda_mh_place';
   readonly begin: Kernels['lda_begin'];
   readonly sample: Kernels['lda_sample'];
   /** Bytes of a token's topic in a part's `topics`. */
@@ -72,7 +73,7 @@ function planMh(ctx: Scope, to: Scratch): void {
 const samplers: Readonly<Record<SamplerName, (kernels: Kernels) => Sampler>> = {
   exact: (kernels) => ({
     documentBytes: kernels.lda_document_bytes,
-    place: kernels.lda_place,
+    place: 'lda_place',
     begin: kernels.lda_begin,
     sample: kernels.lda_sample,
     topicBytes: 4,
@@ -80,7 +81,7 @@ const samplers: Readonly<Record<SamplerName, (kernels: Kernels) => Sampler>> = {
   }),
   mh: (kernels) => ({
     documentBytes: kernels.lda_mh_bytes,
-    place: kernels.lda_mh_place,
+    place: 'lda_mh_place',
     begin: kernels.lda_mh_begin,
     sample: kernels.lda_mh_sample,
     topicBytes: 0,

@@ -10,6 +10,7 @@ import type { Session, Tensor } from '../../contract/model.ts';
 import { bufferOf } from '../../contract/run.ts';
 import { blockStart, sizesHere, sum, sumBefore, type LdaOptions } from './layout.ts';
 import { openBlock } from './words.ts';
+import { call } from '../../call.ts';
 
 /** The memory of a run that has ended, in the form that its program used. `parts`: the parts on this host. */
 function memoryOf({ host: { arena, kernels }, world }: Session, run: RunResult) {
@@ -38,7 +39,7 @@ const entriesHere = (memory: Memory, cell: number): Range => ({
 
 /** Writes the topics of this host's words, one word after the other. */
 function* layWords(memory: Memory): Generator<void, Places> {
-  const { arena, kernels, parts } = memory;
+  const { arena, parts } = memory;
   const { first, last } = entriesHere(memory, sum.wordEntries);
   const firstWord = blockStart(memory, parts.first);
   const words = blockStart(memory, parts.last) - firstWord;
@@ -50,16 +51,16 @@ function* layWords(memory: Memory): Generator<void, Places> {
   for (let part = parts.first; part < parts.last; part++) {
     const block = openBlock(memory, part);
     // `first` may put an address before the array, or below 0: kernels compute addresses modulo 2^32.
-    end = kernels.lda_export_words(
-      block.count,
-      end,
-      block.rows,
-      block.lengths,
-      block.entries,
-      starts + (block.first - firstWord) * 4,
-      topics - first * 4,
-      counts - first * 4,
-    );
+    end = call(memory, 'lda_export_words', {
+      count: block.count,
+      place: end,
+      rows: block.rows,
+      lengths: block.lengths,
+      entries: block.entries,
+      starts: starts + (block.first - firstWord) * 4,
+      topics: topics - first * 4,
+      counts: counts - first * 4,
+    });
     yield;
   }
   return { starts, topics, counts };

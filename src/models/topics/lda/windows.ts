@@ -32,6 +32,7 @@ import {
   type LdaShape,
 } from './layout.ts';
 import { samplerOf } from './sampler.ts';
+import { call } from '../../call.ts';
 
 const spillOf = (ctx: Pick<LdaContext, 'data'>) => corpusOf(ctx.data).spill;
 
@@ -242,10 +243,10 @@ function buildWindow(ctx: LdaContext, own: Uint32Array, range: Range): void {
   let place = 0;
   segments(sourceOf(ctx), range, ({ rowStart, index, count }, first, last) => {
     ctx.poll();
-    place = samplerOf(ctx).place(
+    place = call(ctx, samplerOf(ctx).place, {
       first,
       last,
-      topics,
+      k: topics,
       place,
       rowStart,
       index,
@@ -253,8 +254,8 @@ function buildWindow(ctx: LdaContext, own: Uint32Array, range: Range): void {
       cursors,
       documents,
       places,
-      topicsAt,
-    );
+      topics: topicsAt,
+    });
   });
 }
 

@@ -5,6 +5,7 @@ import type { Context } from '../../../program/program.ts';
 import type { Scheduler as Scheduling } from '../../parts.ts';
 import { corpusOf, sizesHere } from '../lda/layout.ts';
 import { resultsOf, rowBytesOf, type MedldaContext, type MedldaOptions } from './layout.ts';
+import { call } from '../../call.ts';
 
 type Scheduler = Scheduling<MedldaOptions, number | void>;
 
@@ -91,7 +92,7 @@ export function placeHere(
 
 /** Converts the dense count tables to the sparse form that is saved. */
 export function exportCounts(ctx: Scheduler): void {
-  const { kernels, options } = ctx;
+  const { options } = ctx;
   const { documents, words } = corpusOf(ctx.data);
   const row = rowBytesOf(options);
   const at = ctx.buffer.bind(ctx);
@@ -101,16 +102,16 @@ export function exportCounts(ctx: Scheduler): void {
     [documents, 'documentRows', 'doc'],
   ] as const;
   for (const [count, rows, name] of tables) {
-    kernels.medlda_export(
+    call(ctx, 'medlda_export', {
       count,
-      options.topics,
-      row,
-      0,
-      at(rows),
-      at(`${name}Starts`),
-      at(`${name}Topics`),
-      at(`${name}Counts`),
-    );
+      k: options.topics,
+      rowBytes: row,
+      place: 0,
+      rows: at(rows),
+      starts: at(`${name}Starts`),
+      topics: at(`${name}Topics`),
+      counts: at(`${name}Counts`),
+    });
   }
 }
 

@@ -19,6 +19,7 @@ import {
   tokenStart,
   type MedldaContext,
 } from './layout.ts';
+import { call } from '../../call.ts';
 
 /** A phase's result. `count` returns the number of tokens, `sample` the changed tokens, `lambda` the lost counts. */
 export type Found = number | void;
@@ -78,11 +79,11 @@ function sampleBlock(ctx: MedldaContext, block: number, { opening, round }: Samp
   arena.copy(copy, totals, options.topics * 4);
   writeAddress(arena, state.plan + 4 * planTotals, copy);
   const prng = streamOf(ctx, round, row);
-  const words = [blockStart(ctx, column), blockStart(ctx, column + 1)] as const;
+  const [low, high] = [blockStart(ctx, column), blockStart(ctx, column + 1)];
   let changed = 0;
   for (const { first, last } of callsOf(ctx, documentsOf(ctx, row))) {
-    const random = [prng.uint32(), prng.uint32()] as const;
-    const own = [first, last, ...words, ...random, state.plan] as const;
+    const [stateLow, stateHigh] = [prng.uint32(), prng.uint32()];
+    const own = [first, last, low, high, stateLow, stateHigh, state.plan] as const;
     if (!opening) {
       const moved = kernels.medlda_sample(...own);
       assert(moved >= 0, 'medlda: no count is below 0');
@@ -90,7 +91,19 @@ function sampleBlock(ctx: MedldaContext, block: number, { opening, round }: Samp
     } else if (from === undefined) changed += kernels.medlda_open(...own);
     else {
       const { starts, topics, counts, totals: known } = from;
-      changed += kernels.medlda_begin(...own, starts, topics, counts, known);
+      changed += call(ctx, 'medlda_begin', {
+        first,
+        last,
+        low,
+        high,
+        stateLow,
+        stateHigh,
+        plan: state.plan,
+        starts,
+        topics,
+        counts,
+        known,
+      });
     }
   }
   ctx.share('copies', row * options.topics * 4, options.topics * 4);

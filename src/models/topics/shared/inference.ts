@@ -10,6 +10,7 @@ import { defineProgram, type PartitionWork, type PushContext } from '../../../pr
 import { sumsBytes } from '../../contract/run.ts';
 import { openSampler, type Sampler } from './sampler.ts';
 import type { Sweeps } from './unseen.ts';
+import { call } from '../../call.ts';
 
 type Documents = {
   /** Byte offset of the model's plan: see PlacedTopics. */
@@ -67,7 +68,7 @@ function pairs(ctx: Push, block: CorpusBlock, work: TopicsWork & { kind: 'cooccu
   const { masks, touched } = ctx.state;
   const { words, top, starts, places, counts } = work;
   const { documents, rowStart, index } = block;
-  ctx.kernels.topics_cooccur(
+  call(ctx, 'topics_cooccur', {
     documents,
     words,
     top,
@@ -78,7 +79,7 @@ function pairs(ctx: Push, block: CorpusBlock, work: TopicsWork & { kind: 'cooccu
     masks,
     touched,
     counts,
-  );
+  });
 }
 
 /** Scores the documents of a block, or computes their mixtures. `before`: host-local index of its first document. */

@@ -15,6 +15,7 @@ import {
   type Memory,
   type PlacedTopics,
 } from './placed.ts';
+import { call } from '../../call.ts';
 
 /** λ with which people recognise topics best, according to Sievert and Shirley. */
 export const relevanceLambda = 0.6;
@@ -82,7 +83,7 @@ export function topWords(
     const slot = placeNumbers(memory, model.topics, chosen);
     return eachPart(memory, placed, ({ plan, totals, model: { first, starts } }) => {
       const words = starts.length - 1;
-      memory.kernels.topics_top(plan, words, top, least, lambda, tokens, slot, totals, lists);
+      call(memory, 'topics_top', { plan, words, top, least, lambda, tokens, slot, totals, lists });
       number(first);
     });
   });
@@ -103,7 +104,16 @@ export function typicalDocuments(
 ): Promise<Ranked> {
   return ranked(memory, { count: model.topics, top }, (lists, number) =>
     eachDocuments(memory, documents, ({ first, documents: n, starts, topic, count }) => {
-      memory.kernels.topics_typical(plan, n, top, least, starts, topic, count, lists);
+      call(memory, 'topics_typical', {
+        plan,
+        documents: n,
+        top,
+        least,
+        starts,
+        topic,
+        count,
+        lists,
+      });
       number(first);
     }),
   );

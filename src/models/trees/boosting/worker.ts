@@ -165,11 +165,20 @@ function sumUp(ctx: Ctx, { first, last }: Range, add: (rows: Range, sums: number
 }
 
 function prior(ctx: Ctx, partitions: Range): void {
-  const { kernels, options, seed } = ctx;
+  const { options, seed } = ctx;
   const { directory, weights } = options;
   const K = (ctx.data as Samples).classes.length;
   sumUp(ctx, partitions, ({ first, last }, sums) => {
-    kernels.boost_prior(first, last, K, directory, weights, seed, heldLimit(options), sums);
+    call(ctx, 'boost_prior', {
+      first,
+      last,
+      K,
+      directory,
+      weights,
+      seed,
+      held: heldLimit(options),
+      sums,
+    });
   });
 }
 
@@ -198,12 +207,20 @@ function pairs(ctx: Ctx, partitions: Range, turn: number): void {
 }
 
 function turn(ctx: Ctx, partitions: Range, { turn: number, scales, offset }: Turn): void {
-  const { kernels, options, seed, state } = ctx;
+  const { options, seed, state } = ctx;
   const { outputs: K, loss, directory, weights, sample } = options;
   const rows = rowsOf(ctx, partitions);
   if (loss.kind === 'rank') {
-    const drawn = [seed, number, sample * 2 ** 32, ...scales] as const;
-    kernels.boost_cells(rows.first, rows.last, ...drawn, ctx.buffer('gradients'));
+    call(ctx, 'boost_cells', {
+      first: rows.first,
+      last: rows.last,
+      seed,
+      turn: number,
+      sample: sample * 2 ** 32,
+      gScale: scales[0],
+      hScale: scales[1],
+      gradients: ctx.buffer('gradients'),
+    });
     return;
   }
   if (number === 0) score(ctx, rows);

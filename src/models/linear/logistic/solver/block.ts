@@ -20,6 +20,7 @@ import {
 import { pickSpread, takeDiagonal } from './picks.ts';
 import { penalties, type Solver } from './state.ts';
 import { interceptsOf } from './vectors.ts';
+import { call } from '../../../call.ts';
 
 /** Size of the first block, in features. Later blocks have at most 2 × (nonzero weights) + this number. */
 const freshMin = 512;
@@ -80,7 +81,16 @@ function worst(solver: Solver): number[] | undefined {
   const { d } = shapeOf(ctx);
   const { l1, l2 } = penalties(solver);
   const [out, fresh] = [v.search, v.free];
-  const count = kernels.logistic_violations(d, l1, l2, nearOf(solver), v.w, v.g, out, fresh);
+  const count = call(ctx, 'logistic_violations', {
+    d,
+    l1,
+    l2,
+    near: nearOf(solver),
+    w: v.w,
+    g: v.g,
+    out,
+    fresh,
+  });
   const most = kernels.f64_max_abs(d, out);
   const used = kernels.logistic_priorities(d, 0, 0, v.w, out);
   if (canCycle(ctx) && used > cycles.least) return undefined;

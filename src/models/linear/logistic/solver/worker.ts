@@ -311,28 +311,72 @@ function evaluate(ctx: Push, p: number, { c0, c1, machine }: Of<'evaluate'>): vo
 }
 
 function product(ctx: Push, p: number): void {
-  const { kernels, options, state } = ctx;
+  const { options, state } = ctx;
   const { data, width } = shapeOf(ctx);
   const { vector, parts } = openSums(ctx, p);
-  slices(ctx, p, ({ row, head, h }) => {
-    const places = [h, vector, parts, state.work] as const;
-    if (options.classes === undefined) kernels.logistic_product(...head, ...places);
-    else kernels.softmax_product(...head, width * 8, weightsAt(data, row), ...places);
+  slices(ctx, p, ({ row, head: [storage, count, directory, d, scale], h }) => {
+    if (options.classes === undefined)
+      call(ctx, 'logistic_product', {
+        storage,
+        count,
+        directory,
+        d,
+        scale,
+        h,
+        v: vector,
+        out: parts,
+        work: state.work,
+      });
+    else
+      call(ctx, 'softmax_product', {
+        storage,
+        count,
+        directory,
+        d,
+        factor: scale,
+        rowBytes: width * 8,
+        weights: weightsAt(data, row),
+        chances: h,
+        v: vector,
+        out: parts,
+        work: state.work,
+      });
   });
   closeSums(ctx, p);
 }
 
 /** Σ h x² of each column, or for a softmax's `means` Σ h x. Models with one output get the means from `product`. */
 function moments(ctx: Push, p: number, { kind }: Pick<Work, 'kind'>): void {
-  const { kernels, options, state } = ctx;
+  const { options, state } = ctx;
   const { data, width } = shapeOf(ctx);
   const { parts } = openSums(ctx, p);
-  slices(ctx, p, ({ row, head, h }) => {
-    const places = [h, parts, state.work] as const;
-    if (options.classes === undefined) kernels.logistic_diagonal(...head, ...places);
+  slices(ctx, p, ({ row, head: [storage, count, directory, d, scale], h }) => {
+    if (options.classes === undefined)
+      call(ctx, 'logistic_diagonal', {
+        storage,
+        count,
+        directory,
+        d,
+        scale,
+        h,
+        out: parts,
+        work: state.work,
+      });
     else {
       const power = kind === 'means' ? 1 : 2;
-      kernels.softmax_moments(...head, width * 8, power, weightsAt(data, row), ...places);
+      call(ctx, 'softmax_moments', {
+        storage,
+        count,
+        directory,
+        d,
+        factor: scale,
+        rowBytes: width * 8,
+        power,
+        weights: weightsAt(data, row),
+        chances: h,
+        out: parts,
+        work: state.work,
+      });
     }
   });
   closeSums(ctx, p);
@@ -348,8 +392,22 @@ function mapOf(ctx: Push, p: number): number {
 
 function gram(ctx: Push, p: number, { k, spacing }: Of<'gram'>): void {
   const out = clearPart(ctx, 'gram', p, triangleBytes(k));
-  const places = [mapOf(ctx, p), k, out, ctx.state.work] as const;
-  slices(ctx, p, ({ head, h }) => ctx.kernels.logistic_gram(...head, spacing, h, ...places));
+  const map = mapOf(ctx, p);
+  slices(ctx, p, ({ head: [storage, count, directory, d, scale], h }) =>
+    call(ctx, 'logistic_gram', {
+      storage,
+      count,
+      directory,
+      d,
+      scale,
+      spacing,
+      h,
+      map,
+      k,
+      G: out,
+      work: ctx.state.work,
+    }),
+  );
 }
 
 type Lane = {

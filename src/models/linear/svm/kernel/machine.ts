@@ -22,6 +22,7 @@ import { neighboursPlace, type Scaling } from '../../../points.ts';
 import { takeSamples } from '../../../subset.ts';
 import type { svmOptions } from '../options.ts';
 import { likenessRows, strideFor, turnPoints, type Points } from './program.ts';
+import { call } from '../../../call.ts';
 
 type Values = ValuesOf<typeof svmOptions>;
 export type SvmRequest = TrainRequest<Samples, Values>;
@@ -176,19 +177,19 @@ function turnBack(
   ];
   kernels.gemm_pack(0, count, width, width * 4, weights, panels);
   const work = arena.allocate(gemmWorkBytes);
-  kernels.gemm(
-    1,
-    0,
-    count,
-    width,
-    count,
-    strideFor(count) * 4,
-    inverse,
+  call({ kernels }, 'gemm', {
+    transposed: 1,
+    add: 0,
+    m: count,
+    n: width,
+    k: count,
+    aBytes: strideFor(count) * 4,
+    A: inverse,
     panels,
-    width * 4,
-    at,
+    cBytes: width * 4,
+    C: at,
     work,
-  );
+  });
   return at;
 }
 

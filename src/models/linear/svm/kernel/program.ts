@@ -10,6 +10,7 @@ import { openVisits, type Visits } from '../../../../data/rows/blocks.ts';
 import { defineProgram, type PartitionWork } from '../../../../program/program.ts';
 import { unpackBytes } from '../../../rows.ts';
 import { chunkRows, scaleRows, visitChunks, type Scaling } from '../../../points.ts';
+import { call } from '../../../call.ts';
 
 /** Points, `count` × columns f32, scaled like the rows that are compared with them. */
 export type Points = Scaling & {
@@ -51,10 +52,29 @@ export const turnPoints = defineProgram<Points, PartitionWork, null>({
     const at = (name: string) => ctx.buffer(name);
     kernels.rows_squares(count, d, points, at('norms'));
     kernels.gemm_pack(1, d, count, d * 4, points, at('panels'));
-    const product = [at('panels'), rowBytes, at('likeness'), at('work')] as const;
-    kernels.gemm(0, 0, count, count, d, d * 4, points, ...product);
-    const known = [points, at('norms'), rowBytes, at('likeness')] as const;
-    kernels.rows_likeness(count, d, count, gamma, ...known);
+    call(ctx, 'gemm', {
+      transposed: 0,
+      add: 0,
+      m: count,
+      n: count,
+      k: d,
+      aBytes: d * 4,
+      A: points,
+      panels: at('panels'),
+      cBytes: rowBytes,
+      C: at('likeness'),
+      work: at('work'),
+    });
+    call(ctx, 'rows_likeness', {
+      count,
+      d,
+      m: count,
+      gamma,
+      rows: points,
+      norms: at('norms'),
+      rowBytes,
+      z: at('likeness'),
+    });
     for (let i = 0; i < count; i++) {
       const row = at('square') + i * count * 8;
       kernels.f32_widen(count, at('likeness') + i * rowBytes, row);
@@ -103,22 +123,46 @@ export const likenessRows = defineProgram<RowsOptions, PartitionWork, Rooms>({
     };
   },
   push(ctx, { partition }) {
-    const { kernels, arena, options, state } = ctx;
+    const { arena, options, state } = ctx;
     const { count: m, gamma, norms, panels, turned } = options;
     const d = (ctx.data as Samples).columns;
     const rowBytes = strideFor(m) * 4;
     const { rows, near, product } = state;
     visitChunks(ctx, partition, ({ first, count, directory }) => {
       scaleRows(ctx, { count, directory, to: rows });
-      kernels.gemm(0, 0, count, m, d, d * 4, rows, panels, rowBytes, near, product);
-      kernels.rows_likeness(count, d, m, gamma, rows, norms, rowBytes, near);
+      call(ctx, 'gemm', {
+        transposed: 0,
+        add: 0,
+        m: count,
+        n: m,
+        k: d,
+        aBytes: d * 4,
+        A: rows,
+        panels,
+        cBytes: rowBytes,
+        C: near,
+        work: product,
+      });
+      call(ctx, 'rows_likeness', { count, d, m, gamma, rows, norms, rowBytes, z: near });
       const to = ctx.buffer('features') + first * rowBytes;
       if (turned === 0) {
         arena.copy(to, near, count * rowBytes);
         return;
       }
       arena.wipe(to, count * rowBytes);
-      kernels.gemm(0, 0, count, m, m, rowBytes, near, turned, rowBytes, to, product);
+      call(ctx, 'gemm', {
+        transposed: 0,
+        add: 0,
+        m: count,
+        n: m,
+        k: m,
+        aBytes: rowBytes,
+        A: near,
+        panels: turned,
+        cBytes: rowBytes,
+        C: to,
+        work: product,
+      });
     });
   },
 });

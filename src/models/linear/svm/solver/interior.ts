@@ -17,6 +17,7 @@ import {
   type Scheduler,
 } from './layout.ts';
 import { everyUnit, penaltyFactor, type Problem } from './problem.ts';
+import { call } from '../../../call.ts';
 
 const stepsMax = 60;
 /** Share of the distance to 0 that a step may go. */
@@ -41,7 +42,7 @@ export type Numbered = Pick<Problem, 'number'>;
 /** Largest number of problems in a phase: each takes some 35 bytes of a message, whose size is limited. */
 const togetherMax = 512;
 
-export function* call<Path extends Numbered>(
+export function* runInside<Path extends Numbered>(
   ctx: Scheduler,
   paths: readonly Path[],
   callOf: (path: Path) => Inside,
@@ -65,8 +66,16 @@ function factorizeTogether(ctx: Scheduler, l2: number): boolean {
   const { kernels, options } = ctx;
   const { d, K, cells, length } = shapeOf(ctx);
   const A = ctx.buffer('system');
-  const shape = [K, cells * 8, d, options.intercept ? 1 : 0] as const;
-  kernels.together_matrix(...shape, l2, slack, gramOf(ctx, 0), A);
+  call(ctx, 'together_matrix', {
+    K,
+    rowBytes: cells * 8,
+    d,
+    intercept: options.intercept ? 1 : 0,
+    l2,
+    slack,
+    G: gramOf(ctx, 0),
+    A,
+  });
   return kernels.cholesky(length, A) === 0;
 }
 
@@ -177,7 +186,7 @@ function advance(ctx: Scheduler, path: Path): boolean {
 export function* enter(ctx: Scheduler, problems: readonly Problem[]): Phases<readonly Path[]> {
   const { n } = shapeOf(ctx);
   for (const problem of problems) showWeights(ctx, problem);
-  yield* call(ctx, problems, ({ primal }) => {
+  yield* runInside(ctx, problems, ({ primal }) => {
     const loss = Math.max(primal / n, Number.MIN_VALUE);
     return { part: 'begin', delta: far * loss };
   });
@@ -188,7 +197,7 @@ export function* enter(ctx: Scheduler, problems: readonly Problem[]): Phases<rea
 export function* goOn(ctx: Scheduler, paths: readonly Path[], steps: number): Phases<void> {
   const isLast = steps + 1 === stepsMax || ctx.ending;
   let live = paths.filter((path) => path.isLive);
-  yield* call(ctx, live, ({ step, mu }) => ({ part: 'system', step, mu }));
+  yield* runInside(ctx, live, ({ step, mu }) => ({ part: 'system', step, mu }));
   for (const path of live) {
     path.step = 0;
     sumRight(ctx, path);
@@ -196,12 +205,12 @@ export function* goOn(ctx: Scheduler, paths: readonly Path[], steps: number): Ph
     if (path.isLive) solve(ctx, path);
   }
   live = live.filter((path) => path.isLive);
-  yield* call(ctx, live, () => ({ part: 'foretell' }));
+  yield* runInside(ctx, live, () => ({ part: 'foretell' }));
   for (const path of live) {
     aim(ctx, path);
     solve(ctx, path);
   }
-  yield* call(ctx, live, ({ mu }) => ({ part: 'step', mu }));
+  yield* runInside(ctx, live, ({ mu }) => ({ part: 'step', mu }));
   for (const path of live) path.isLive = !advance(ctx, path) && !isLast;
 }
 
@@ -210,7 +219,7 @@ export function* leave(ctx: Scheduler, paths: readonly Path[]): Phases<void> {
   const { kernels, arena, partitions } = ctx;
   const shape = shapeOf(ctx);
   const { d, length, cells } = shape;
-  yield* call(ctx, paths, ({ step, mu }) => ({ part: 'end', step, mu }));
+  yield* runInside(ctx, paths, ({ step, mu }) => ({ part: 'end', step, mu }));
   for (const { number } of paths) {
     const [r, w] = [rightOf(ctx, number), weightsOf(ctx, shape, number)];
     kernels.f64_sum_parts(length, partitions, r, r);

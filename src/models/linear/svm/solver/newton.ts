@@ -7,7 +7,7 @@
 //   line      line search: slopes along the step, until it ends close to the minimum
 import { cell, shapeOf, sumCell, weightsOf, type Phases, type Scheduler } from './layout.ts';
 import {
-  call,
+  runInside,
   factorize,
   rightOf,
   showWeights,
@@ -85,10 +85,10 @@ function* goAlong(ctx: Scheduler, paths: readonly Path[]): Phases<void> {
   if (shape.products) yield* solveByProducts(ctx, paths);
   else for (const path of paths) solve(ctx, path);
   const searches = paths.map((path) => searchFrom(ctx, path));
-  yield* call(ctx, paths, () => ({ part: 'score', first: 0 }));
+  yield* runInside(ctx, paths, () => ({ part: 'score', first: 0 }));
   let searching = searches;
   for (let turn = 0; searching.length > 0 && turn < lineStepsMax; turn++) {
-    yield* call(ctx, searching, ({ step }) => ({ part: 'line', step }));
+    yield* runInside(ctx, searching, ({ step }) => ({ part: 'line', step }));
     searching = searching.filter((search) => !isFlat(ctx, search));
   }
   paths.forEach((path, i) => {
@@ -105,7 +105,7 @@ export function* beginDescent(
   problems: readonly Problem[],
 ): Phases<readonly Path[]> {
   for (const problem of problems) showWeights(ctx, problem);
-  yield* call(ctx, problems, () => ({ part: 'score', first: 1 }));
+  yield* runInside(ctx, problems, () => ({ part: 'score', first: 1 }));
   return problems.map(({ number }) => ({ number, isLive: true, step: 1 }));
 }
 
@@ -125,7 +125,7 @@ export function takeDuals(ctx: Scheduler, paths: readonly Numbered[]): void {
 /** Takes one Newton step. `steps`: the number of steps so far. */
 export function* descend(ctx: Scheduler, paths: readonly Path[], steps: number): Phases<void> {
   const live = paths.filter((path) => path.isLive);
-  yield* call(ctx, live, ({ step }) => ({ part: 'descend', step }));
+  yield* runInside(ctx, live, ({ step }) => ({ part: 'descend', step }));
   const isLast = steps + 1 === Math.min(stepsMax, ctx.options.passes) || ctx.ending;
   const shape = shapeOf(ctx);
   for (const path of live) {

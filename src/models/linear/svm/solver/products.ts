@@ -1,7 +1,7 @@
 // Newton directions for many columns: conjugate gradients, which need only Hessian-vector products, preconditioned as
 // in assembly/logistic/centre.ts. All problems compute their products in the same phases.
 import { shapeOf, vectorsOf, type Phases, type Scheduler, type Vectors } from './layout.ts';
-import { call, rightOf, type Numbered } from './interior.ts';
+import { runInside, rightOf, type Numbered } from './interior.ts';
 import { penaltyFactor } from './problem.ts';
 
 const productsMax = 200;
@@ -24,7 +24,7 @@ function* ask(
   const { kernels, partitions } = ctx;
   const { length, bytes } = shapeOf(ctx);
   for (const { number } of problems) ctx.share('point', number * bytes, bytes);
-  yield* call(ctx, problems, () => ({ part }));
+  yield* runInside(ctx, problems, () => ({ part }));
   for (const problem of problems) {
     const sums = rightOf(ctx, problem.number);
     kernels.f64_sum_parts(length, partitions, sums, sums);

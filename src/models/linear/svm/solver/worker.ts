@@ -96,17 +96,17 @@ function open(ctx: Push, own: Unit): void {
   const sums = ctx.buffer('counts') + partition * (K + 2) * 8;
   arena.f64.fill(0, sums / 8, sums / 8 + K + 2);
   chunks(ctx, own, (row, count, directory) => {
-    kernels.margin_open(
-      storageCode[data.storage],
+    call(ctx, 'margin_open', {
+      storage: storageCode[data.storage],
       count,
       directory,
-      data.columns,
-      data.scale,
-      shape.wantedIn(0),
-      own.at('norms', 8) + row * 8,
+      d: data.columns,
+      scale: data.scale,
+      wanted: shape.wantedIn(0),
+      norms: own.at('norms', 8) + row * 8,
       sums,
-      state.work,
-    );
+      work: state.work,
+    });
     const weights = weightsAt(data, first + row);
     if (options.task !== 'numbers') kernels.directory_weigh(count, directory, weights, sums + 16);
   });

@@ -9,6 +9,7 @@ import {
   type Memory,
   type PlacedTopics,
 } from '../placed.ts';
+import { call } from '../../../call.ts';
 
 /** Consecutive periods of equal length from `first` on. */
 export type Periods = {
@@ -76,7 +77,16 @@ export async function timelineOf(
     const norms = zeros(memory, periods.count * 8);
     await eachDocuments(memory, documents, ({ first, documents: n, starts, topic, count }) => {
       const own = period + first * 4;
-      memory.kernels.topics_periods(placed.plan, n, starts, topic, count, own, sums, norms);
+      call(memory, 'topics_periods', {
+        plan: placed.plan,
+        documents: n,
+        starts,
+        topic,
+        count,
+        period: own,
+        sums,
+        norms,
+      });
     });
     const { f64 } = memory.arena;
     return Float64Array.from({ length: periods.count * topics }, (_, cell) => {
