@@ -14,18 +14,14 @@ function weights(from: number, to: number, i: number): number[] {
 }
 
 const sizes = [
-  ...([
-    [1, 1, 1, 1],
-    [5, 4, 5, 4],
-    [7, 9, 3, 2],
-    [3, 2, 7, 9],
-  ] as const),
-  ...([
-    [1, 6, 4, 1],
-    [40, 3, 6, 3],
-    [33, 31, 10, 8],
-  ] as const),
-];
+  [1, 1, 1, 1],
+  [5, 4, 5, 4],
+  [7, 9, 3, 2],
+  [3, 2, 7, 9],
+  [1, 6, 4, 1],
+  [40, 3, 6, 3],
+  [33, 31, 10, 8],
+] as const;
 
 const depths = [
   { Pixels: Uint8Array, white: 255, names: 'image_add, image_bytes' },

@@ -51,16 +51,12 @@ test('staleness bound: what a read at clock c may show, to the unit', () => {
     const checker = new StalenessBound({ stalenessOf: () => 1, exact }, findings);
     // Worker 0 adds 1, 2, 4 in clocks 0, 1, 3; worker 1 adds 8 in clock 0 and 16 in clock 2.
     for (const [worker, clock, amount] of [
-      ...([
-        [0, 0, 1],
-        [0, 1, 2],
-        [0, 3, 4],
-      ] as const),
-      ...([
-        [1, 0, 8],
-        [1, 2, 16],
-      ] as const),
-    ]) {
+      [0, 0, 1],
+      [0, 1, 2],
+      [0, 3, 4],
+      [1, 0, 8],
+      [1, 2, 16],
+    ] as const) {
       checker.incremented({ ...at(worker, clock), amount });
     }
     checker.read({ ...at(1, 3), value });
