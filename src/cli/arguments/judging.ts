@@ -3,7 +3,7 @@ import type { TrainJob } from '../../jobs/job.ts';
 import type { Costs } from '../../judging/operating-point.ts';
 import { integer, number } from '../../models/contract/options.ts';
 import { text, texts, type Given, type ValuesOf } from './option.ts';
-import { partOf, usage } from './values.ts';
+import { partOf, percentIn, usage } from './values.ts';
 
 export const judgingOptions = {
   test: texts(
@@ -43,8 +43,6 @@ export const judgingOptions = {
 
 type Judging = ValuesOf<typeof judgingOptions>;
 
-const shareOf = (word: string) => /^(\d+(?:\.\d+)?) ?%$/.exec(word)?.[1];
-
 /** @throws ERR_CONFIG */
 function costsOf(typed: string): Costs {
   const found = new Map(
@@ -62,7 +60,7 @@ function costsOf(typed: string): Costs {
 
 /** The held-out split that --test N%, --cross-validate or --cost asks for; undefined without them. */
 function askedOf({ test, crossValidate: folds, cost }: Judging): TrainJob['heldBack'] {
-  const shares = test.flatMap((word) => shareOf(word) ?? []);
+  const shares = test.flatMap((word) => percentIn(word) ?? []);
   const [share] = shares;
   if (shares.length > 1 || (share !== undefined && folds !== undefined)) {
     throw usage('rows are held back in one way', 'give one --test N%, or --cross-validate K');
@@ -103,7 +101,7 @@ export function judgingOf(
   const heldBack = askedOf(options) ?? (isTried ? { asked: false } : undefined);
   return {
     // --test may also be a share of the rows.
-    test: test.filter((word) => shareOf(word) === undefined),
+    test: test.filter((word) => percentIn(word) === undefined),
     ...partOf('apart', { group, time }),
     ...(heldBack && { heldBack }),
     ...partOf('wish', { label, threshold, costs }),

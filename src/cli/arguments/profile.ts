@@ -2,7 +2,7 @@
 import { own, viewOf, type Command, type Request } from './command.ts';
 import { flag, named, text, texts, valuesOf, type ValuesOf } from './option.ts';
 import type { JobRequest } from './request.ts';
-import { firstPositional, readArguments, usage, type Grammar } from './values.ts';
+import { firstPositional, percentIn, readArguments, usage, type Grammar } from './values.ts';
 
 const options = {
   out: text('DIR', 'of a training: folder for the page and the files that show its stacks', {
@@ -40,7 +40,7 @@ const example =
 
 /** `5%` or `5` as 0.05. */
 function shareOf(typed: string): number {
-  const [, percent] = /^(\d+(?:\.\d+)?) ?%?$/.exec(typed) ?? [];
+  const percent = percentIn(typed) ?? percentIn(`${typed}%`);
   if (percent !== undefined) return Number(percent) / 100;
   throw usage(`--fail-above must be a percentage, got "${typed}"`, 'for example --fail-above 5%');
 }

@@ -10,9 +10,13 @@ export function usage(wrong: string, next: string): SystemError {
   return new SystemError('ERR_CONFIG', `${wrong}\n${next}`);
 }
 
+/** The number of a percentage, as typed: `5` for `5%`. Undefined for any other word. */
+export const percentIn = (word: string): string | undefined =>
+  /^(\d+(?:\.\d+)?) ?%$/.exec(word)?.[1];
+
 function numberOf(option: CommandOption, given: string, helpCommand: string): number | 'auto' {
   if (given === 'auto' && option.or === 'auto') return given;
-  const [, percent] = /^(\d+(?:\.\d+)?) ?%$/.exec(given) ?? [];
+  const percent = percentIn(given);
   const isShare = option.or === 'share' && percent !== undefined && Number(percent) < 100;
   const value = isShare ? Number(percent) / 100 : given.trim() === '' ? NaN : Number(given);
   if (isInRange(option, value)) return value;

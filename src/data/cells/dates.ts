@@ -1,6 +1,7 @@
 // Parses dates in common notations, as days since 1970-01-01, by the rules for files (assembly/parse/dates.ts).
 import { nameOf, plainLetters } from './month-names.ts';
 import { PLAIN, TEXT_LENGTH } from './numbers.ts';
+import { DAY_MS } from '../../base/day-text.ts';
 
 const CLOCK =
   /^(\d\d?)([:.])(\d\d)(?!\d)(?:\2(\d\d)(?!\d))?(?:[.,](\d*))?[ \t]*(?:([ap])(?:\.[ \t]*)?m\.?[ \t]*)?(.*)$/is;
@@ -129,7 +130,7 @@ function daysOf(parts: Parts, isMonthFirst = false): number {
   // Date rolls 31 April over to 1 May, so a changed month means that the day does not exist.
   const isThere = year > 0 && date.getUTCMonth() === at;
   const share = clock === undefined ? timeShare(time) : clockShare(clock);
-  return isThere ? date.getTime() / 864e5 + share : NaN;
+  return isThere ? date.getTime() / DAY_MS + share : NaN;
 }
 
 /** Parses a numeric date: a spreadsheet's serial day (36954), or Unix time (983664000) in s, ms, µs or ns. */
@@ -177,6 +178,6 @@ export function localDays(days: number, text: string): number {
 export function partOfDate(days: number, part: 'weekday' | 'month' | 'hour'): number {
   const day = Math.floor(days);
   if (part === 'weekday') return day + 3 - 7 * Math.floor((day + 3) / 7);
-  if (part === 'month') return new Date(day * 864e5).getUTCMonth();
+  if (part === 'month') return new Date(day * DAY_MS).getUTCMonth();
   return Math.min(Math.floor((days - day) * 24 + 1e-6), 23);
 }

@@ -1,5 +1,6 @@
 // Decodes GIF files. Only the first frame of an animation is read.
 import type { Pixels } from './decode.ts';
+import { gifColourBytes } from './header.ts';
 import { unpackLzw } from './lzw.ts';
 
 const [IMAGE, EXTENSION, CONTROL] = [0x2c, 0x21, 0xf9];
@@ -33,14 +34,12 @@ function joinBlocks(bytes: Buffer, from: number): readonly [data: Buffer, end: n
   return [Buffer.concat(blocks), at + 1];
 }
 
-const tableBytes = (flags: number) => (flags < 0x80 ? 0 : 3 * 2 ** ((flags & 7) + 1));
-
 /** Undefined for damaged files. */
 export function decodeGif(bytes: Buffer): Pixels | undefined {
   const [width, height, flags] = [bytes.readUInt16LE(6), bytes.readUInt16LE(8), bytes[10]!];
   const data = new Uint8Array(width * height * 4);
   let transparent = -1;
-  let at = 13 + tableBytes(flags);
+  let at = 13 + gifColourBytes(flags);
   while (bytes[at] === EXTENSION) {
     const [content, end] = joinBlocks(bytes, at + 2);
     if (bytes[at + 1] === CONTROL && (content[0]! & 1) === 1) transparent = content[3]!;
@@ -55,7 +54,7 @@ export function decodeGif(bytes: Buffer): Pixels | undefined {
   ];
   const own = bytes[at + 9]!;
   const colours = own < 0x80 ? 13 : at + 10;
-  at += 10 + tableBytes(own);
+  at += 10 + gifColourBytes(own);
   const [packed] = joinBlocks(bytes, at + 1);
   const found = unpackLzw(packed, across * down, { bits: bytes[at]!, isLowFirst: true });
   if (found.length < across * down) return undefined;

@@ -177,12 +177,15 @@ function sizeOfBmp(read: Reader): ImageShape | undefined {
   return { width, height, channels: bits <= 8 && areGrey(colours, 4) ? 1 : 3 };
 }
 
+/** Bytes of the colour table that the flags of a GIF's screen or image announce; 0 if there is none. */
+export const gifColourBytes = (flags: number): number =>
+  flags < 0x80 ? 0 : 3 * 2 ** ((flags & 7) + 1);
+
 function sizeOfGif(read: Reader): ImageShape | undefined {
   const head = read(0, 13);
   if (head.length < 13) return undefined;
-  const flags = head[10]!;
-  const colours = flags < 0x80 ? undefined : read(13, 3 * 2 ** ((flags & 7) + 1));
-  const isGrey = colours !== undefined && areGrey(colours, 3);
+  const colourBytes = gifColourBytes(head[10]!);
+  const isGrey = colourBytes > 0 && areGrey(read(13, colourBytes), 3);
   return {
     width: head.readUInt16LE(6),
     height: head.readUInt16LE(8),

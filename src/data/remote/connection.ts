@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
+import { aborted } from '../parse/stream.ts';
 import { accountOf } from './credentials.ts';
 import { createPatience, type Patience, type Times } from './patience.ts';
 import { targetOf, type Target } from './target.ts';
@@ -71,7 +72,7 @@ async function reasonIn(body: IncomingMessage): Promise<string> {
 
 /** Returns an error that may be retried. @throws ERR_ABORTED if aborted; rethrows a `SystemError`, which is final */
 function passedOver(thrown: unknown, signal: AbortSignal): Error {
-  if (signal.aborted) throw new SystemError('ERR_ABORTED', 'loading was aborted by its signal');
+  if (signal.aborted) throw aborted();
   const error = thrown instanceof Error ? thrown : new Error(String(thrown));
   if (error instanceof SystemError) throw error;
   return error;

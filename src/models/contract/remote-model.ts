@@ -14,7 +14,7 @@ import {
 } from '../../data/remote/folder.ts';
 import { openWhole } from '../../data/written/file.ts';
 import { isForeign, parseCard } from './card.ts';
-import { arrivingName, cardName, weightsName } from './model-folder.ts';
+import { arrivingName, cardName, lockName, weightsName } from './model-folder.ts';
 import type { ModelFolder, ModelPlace, WeightsPlace } from './model-folder.ts';
 import type { Crew } from './windows.ts';
 
@@ -60,9 +60,9 @@ export async function reserveAddress(address: string): Promise<ModelFolder> {
     }
     const trial = join(folder, 'trial');
     await writeFile(trial, '');
-    await sendFile(address, 'training.lock', trial);
+    await sendFile(address, lockName, trial);
   });
-  await removeFile(address, 'training.lock').catch(() => undefined);
+  await removeFile(address, lockName).catch(() => undefined);
   return { directory: address, leave: () => undefined };
 }
 

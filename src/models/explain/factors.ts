@@ -3,6 +3,7 @@ import { tensorAt } from '../contract/begin.ts';
 import type { Factor } from '../contract/listings.ts';
 import type { Model, Session, TrainedModel } from '../contract/model.ts';
 import type { ColumnFacts } from './fields.ts';
+import { largestIndices } from '../../base/floats.ts';
 
 /** Number of columns that describe a vector. */
 const columnsShown = 12;
@@ -22,21 +23,6 @@ export function vectorsOf(
   );
 }
 
-/** The columns with the largest absolute weights. */
-function largest(vector: Float32Array, count: number): readonly number[] {
-  const found: number[] = [];
-  const sizeAt = (place: number) => Math.abs(vector[found[place]!] ?? 0);
-  vector.forEach((value, column) => {
-    const size = Math.abs(value);
-    if (size === 0 || (found.length === count && size <= sizeAt(count - 1))) return;
-    let place = found.length;
-    while (place > 0 && sizeAt(place - 1) < size) place -= 1;
-    found.splice(place, 0, column);
-    found.length = Math.min(found.length, count);
-  });
-  return found;
-}
-
 /** Describes at most `most` vectors, the largest share first. */
 export function describeFactors(
   session: Session,
@@ -51,7 +37,7 @@ export function describeFactors(
   return order.slice(0, most).map(({ vector, factor }) => ({
     factor,
     ...(shares && { share: shares[factor]! }),
-    columns: largest(vector, columnsShown).map((column) => ({
+    columns: largestIndices(vector.map(Math.abs), columnsShown).map((column) => ({
       name: columnNames[column] ?? String(column + base),
       weight: Number(vector[column]!.toPrecision(4)),
     })),

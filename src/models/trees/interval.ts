@@ -4,6 +4,7 @@
 //   a forest   stores in each leaf the label of one random out-of-bag row (tensor `samples`). The leaves that a row
 //              reaches then give a sample of its label's distribution (after Meinshausen 2006)
 import type { TreesFacts } from './stored.ts';
+import { f32Max } from '../../base/floats.ts';
 
 /** The trees that predict one end of the interval. */
 export type End = Pick<TreesFacts, 'trees' | 'offset'>;
@@ -33,7 +34,7 @@ export const sampleFacts = <Facts extends TreesFacts>({ interval: _, ...facts }:
 };
 
 /** Marks a leaf without a sample: no out-of-bag row reached it. */
-export const noSample = 3.4028234663852886e38;
+export const noSample = f32Max;
 
 /** The interval's ends from n samples. A new value is below the k-th smallest sample with probability k / (n + 1). */
 export function endsOf(

@@ -1,8 +1,8 @@
 // Formats cells as CSV that the parsers can read directly: NFC, a decimal point, ISO 8601 dates, and no line breaks.
+import { DAY_MS } from '../../../base/day-text.ts';
+
 /** null, undefined, NaN and '' are missing. */
 export type Cell = string | number | bigint | boolean | Date | null | undefined;
-
-const DAY_MS = 86_400_000;
 
 /** 2021-03-04, or 2021-03-04 12:30:00 when it has a time of day. */
 export function dateText(date: Date): string {

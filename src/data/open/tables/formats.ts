@@ -1,10 +1,10 @@
 // Number formats of a workbook: recognises dates and times.
 import { dateText, timeText } from './cells.ts';
+import { DAY_MS } from '../../../base/day-text.ts';
 
 /** How a number is displayed. A time wraps around after 24 hours; a duration does not. */
 export type Shown = 'number' | 'date' | 'time' | 'duration';
 
-const DAY_MS = 86_400_000;
 /** Days from a workbook's epoch to 1970. The epoch is usually 1900, but 1904 in some macOS files. */
 const EPOCH = { usual: 25_569, mac: 24_107 };
 /** Serial number of 29 February 1900, which exists only in workbooks. Earlier dates need one day added. */

@@ -3,6 +3,7 @@ import { refuse } from '../refused.ts';
 import { timeText, type Cell } from './cells.ts';
 import { upTo } from '../../lists.ts';
 import { readWhole, type Bytes } from '../../bytes.ts';
+import { DAY_MS } from '../../../base/day-text.ts';
 
 /** Bytes of a file, or of an entry of an archive. */
 export type ArrayBytes = Pick<Bytes, 'size' | 'read'>;
@@ -44,7 +45,6 @@ const numbers: Readonly<Record<string, (view: DataView, at: number, little: bool
   f8: (view, at, little) => view.getFloat64(at, little),
 };
 
-const DAY_MS = 86_400_000;
 /** Milliseconds per time unit. Months and years are absent because they have no fixed length. */
 const units: Readonly<Record<string, number>> = {
   W: 7 * DAY_MS,

@@ -10,6 +10,7 @@ import type { Samples } from '../../../data/dataset.ts';
 import type { Arena } from '../../../memory/arena.ts';
 import { tensorAt } from '../../contract/begin.ts';
 import type { TrainedModel } from '../../contract/model.ts';
+import { largestIndices } from '../../../base/floats.ts';
 
 type Parts = Pick<Samples, 'columns' | 'columnNames' | 'base'> & {
   /** Address of rank × columns f32. */
@@ -39,14 +40,7 @@ const bySize = ({ shares }: Parts) =>
 /** The largest columns of a part, with their values. */
 function largest(arena: Arena, parts: Parts, part: number, count: number) {
   const values = rowOf(arena, parts, part);
-  const found: number[] = [];
-  values.forEach((value, j) => {
-    if (value <= 0 || (found.length === count && value <= values[found[count - 1]!]!)) return;
-    let place = found.length;
-    while (place > 0 && values[found[place - 1]!]! < value) place -= 1;
-    found.splice(place, 0, j);
-    found.length = Math.min(found.length, count);
-  });
+  const found = largestIndices(values, count);
   const nameOf = (j: number) => parts.columnNames[j] ?? String(j + parts.base);
   return found.map((j) => ({ word: nameOf(j), weight: values[j]!, column: j }));
 }

@@ -1,4 +1,5 @@
 // Evaluates a two-class model: the metrics of mlr, plus the area under the ROC curve.
+import { joined } from '../../../base/joined.ts';
 import { together } from '../../../base/together.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import type { Metrics } from '../../contract/options.ts';
@@ -23,13 +24,6 @@ function oddsOf(session: Session, data: Samples, run: RunResult, wanted: number)
   return odds.slice(0, found);
 }
 
-function joined(parts: readonly Uint8Array[]): Float64Array {
-  const all = parts.map((part) => new Float64Array(part.slice().buffer)); // a copy is aligned
-  const whole = new Float64Array(all.reduce((sum, { length }) => sum + length, 0));
-  all.reduce((at, part) => (whole.set(part, at), at + part.length), 0);
-  return whole;
-}
-
 /** Accuracy, log-loss and the area under the curve, of the rows of all hosts. */
 export async function evaluateLogistic(
   session: Session,
@@ -42,7 +36,9 @@ export async function evaluateLogistic(
     const sides: Float64Array[] = [];
     for (const wanted of [0, 1]) {
       const odds = oddsOf(session, data, run, wanted);
-      sides.push(joined(await talk.gather(new Uint8Array(odds.buffer))));
+      const gathered = await talk.gather(new Uint8Array(odds.buffer));
+      const parts = gathered.map((bytes) => new Float64Array(bytes.slice().buffer)); // a copy is aligned
+      sides.push(joined(parts, Float64Array));
     }
     const [negatives = new Float64Array(0), positives = new Float64Array(0)] = sides;
     const ranking = judgeRanking(positives, negatives);

@@ -17,9 +17,6 @@ import {
 } from './placed.ts';
 import { call } from '../../call.ts';
 
-/** λ with which people recognise topics best, according to Sievert and Shirley. */
-export const relevanceLambda = 0.6;
-
 /** Minimum count that a word needs for its lift to be meaningful. */
 export const leastOf = (tokens: number): number =>
   Math.max(1, Math.min(10, Math.round(tokens / 20_000)));

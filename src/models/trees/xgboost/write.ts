@@ -7,6 +7,7 @@ import { categoriesIn, treesIn, type Nodes } from '../nodes.ts';
 import type { TreesFacts } from '../stored.ts';
 import { neighbour } from '../foreign.ts';
 import type { JsonModel, JsonTree } from './json.ts';
+import { f32Max } from '../../../base/floats.ts';
 
 type Facts = TreesFacts & {
   readonly task?: string;
@@ -16,7 +17,6 @@ type Facts = TreesFacts & {
 type Values = TreeValues & { readonly notes: Float32Array };
 
 const noParent = 2_147_483_647;
-const largest = 3.4028234663852886e38;
 
 /** Rounds to the fewest digits that identify any f32. */
 const short = (x: number) => Number(Math.fround(x).toPrecision(9));
@@ -57,7 +57,7 @@ function writeTree(
     const value = tree.value(node);
     if (isLeaf(node)) return short(share * value);
     // An infinite value, which sends only missing values right, becomes the largest f32.
-    return value < largest ? Math.min(short(neighbour(value, 1)), largest) : largest;
+    return value < f32Max ? Math.min(short(neighbour(value, 1)), f32Max) : f32Max;
   };
   let from = 0;
   const segments = right.map(({ length }) => (from += length) - length);

@@ -8,11 +8,11 @@ import {
   percent,
   periodName,
   shareOf,
-  usualLambda,
   wordsBy,
   type WordBar,
 } from './reading.ts';
 import type { PageData, PageTopic } from './types.ts';
+import { relevanceLambda } from '../relevance.ts';
 
 /** Click handlers for the topics and words in the detail view. */
 export type Links = { topic(place: number): void; word(word: string): void };
@@ -100,7 +100,7 @@ export type Detail = { show(place: number): void };
 export function openDetail(data: PageData, links: Links): Detail {
   let shown = data.topics[0]!;
   const slider = byId('lambda') as HTMLInputElement;
-  slider.value = String(100 * usualLambda);
+  slider.value = String(100 * relevanceLambda);
   slider.addEventListener('input', () => fillWords(data, shown, links));
   addEventListener('resize', () => fillTime(data, shown));
   return {

@@ -2,10 +2,9 @@
 import { pageFile } from '../../../../base/page/document.ts';
 import { escaped } from '../../../../base/page/escaped.ts';
 import { text as script } from './client.ts?page';
+import { numberText } from './reading.ts';
 import { text as style } from './style.css?page';
 import type { PageData } from './types.ts';
-
-const numberText = (value: number) => value.toLocaleString('en');
 
 /** Text that explains topics to readers who do not know them. */
 function introduction({ documentCount, tokens, topicCount }: PageData): string {

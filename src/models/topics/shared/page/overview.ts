@@ -2,17 +2,10 @@
 // keyboard and screen reader users, who use the list.
 import { button, byId, h, styled } from '../../../../base/page/dom.ts';
 import { sparkline } from './chart.ts';
-import {
-  circleName,
-  nameOf,
-  numberText,
-  percent,
-  shareOf,
-  usualLambda,
-  wordsBy,
-} from './reading.ts';
+import { circleName, nameOf, numberText, percent, shareOf, wordsBy } from './reading.ts';
 import { svg } from './svg.ts';
 import { mapHeight, type PageData, type PageTopic } from './types.ts';
+import { relevanceLambda } from '../relevance.ts';
 
 /** With more topics than this, labels outside the circles are left out: they would overlap. */
 const namedMax = 40;
@@ -56,7 +49,7 @@ function drawMap(data: PageData, choose: (topic: number) => void): readonly SVGE
 function rowOf(data: PageData, topic: PageTopic, choose: () => void): HTMLElement {
   const share = shareOf(data, topic);
   const largest = shareOf(data, data.topics[0]!);
-  const more = wordsBy(data, topic, usualLambda).slice(3, 9);
+  const more = wordsBy(data, topic, relevanceLambda).slice(3, 9);
   const bar = styled(h('span'), { width: `${((100 * share) / largest).toFixed(1)}%` });
   return button(
     { class: 'topic' },

@@ -1,6 +1,7 @@
 // Queries on the page's data: names, shares, words in order of relevance.
 import { yearText } from '../when.ts';
 import type { PageData, PageTopic } from './types.ts';
+import { relevanceLambda } from '../relevance.ts';
 
 export type WordBar = {
   readonly word: string;
@@ -9,8 +10,6 @@ export type WordBar = {
   readonly all: number;
 };
 
-/** λ for the names of topics, and the initial position of the slider: see ../words.ts. */
-export const usualLambda = 0.6;
 const nameWords = 3;
 
 /**
@@ -30,7 +29,7 @@ export function wordsBy(data: PageData, topic: PageTopic, lambda: number): reado
 
 /** Name of a topic: its first words. */
 export function nameOf(data: PageData, topic: PageTopic): string {
-  const words = wordsBy(data, topic, usualLambda).slice(0, nameWords);
+  const words = wordsBy(data, topic, relevanceLambda).slice(0, nameWords);
   return words.map(({ word }) => word).join(' · ');
 }
 
@@ -47,7 +46,7 @@ type CircleName = { readonly word: string; readonly size: number; readonly isBes
 /** A circle's label: the topic's best word that fits, and its font size. */
 export function circleName(data: PageData, topic: PageTopic): CircleName {
   const [, , radius] = topic.at;
-  const words = wordsBy(data, topic, usualLambda).map(({ word }) => word);
+  const words = wordsBy(data, topic, relevanceLambda).map(({ word }) => word);
   const sized = words.slice(0, circleWords).map((word) => {
     return { word, size: Math.min(letters.most, (2 * radius) / (letters.width * word.length)) };
   });

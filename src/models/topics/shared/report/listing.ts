@@ -10,7 +10,8 @@ import type {
 import type { Session } from '../../../contract/model.ts';
 import { entriesOf, type Memory } from '../placed.ts';
 import { hellinger } from '../similarity.ts';
-import { leastOf, relevanceLambda, topWords, typicalDocuments } from '../words.ts';
+import { relevanceLambda } from '../relevance.ts';
+import { leastOf, topWords, typicalDocuments } from '../words.ts';
 import { topicRows, writePage } from './report.ts';
 import { bySize, documentText, wordText, type Trained } from './trained.ts';
 

@@ -12,7 +12,8 @@ import type { PageData } from '../page/types.ts';
 import { pageData, type PageContent } from './page-data.ts';
 import { periodsOf, timelineOf } from './periods.ts';
 import type { Memory } from '../placed.ts';
-import { leastOf, relevanceLambda, topWords, type Ranked } from '../words.ts';
+import { relevanceLambda } from '../relevance.ts';
+import { leastOf, topWords, type Ranked } from '../words.ts';
 import { bySize, datesOf, documentText, wordText, type Trained } from './trained.ts';
 
 /** Maximum width of a sparkline: a wider one would leave no room for words. */
