@@ -102,7 +102,7 @@ export class ReplayedHost {
   /** Replays up to `sliceSteps` steps. Returns false if it could not take any, as when it waits for a packet. */
   advance(): boolean {
     for (let step = 0; step < sliceSteps; step++) {
-      const moved = this.#inputs.peek() === undefined ? this.#lastTickets() : this.#nextInput();
+      const moved = this.#inputs.peek() === undefined ? this.#runTicket() : this.#nextInput();
       if (!moved) return step > 0;
     }
     return true;
@@ -178,10 +178,6 @@ export class ReplayedHost {
     }
     // Take the wants at once: the worker continues before the member handles them, and reuses their memory.
     this.#opened?.takeWants((want, from) => this.#wants[from]?.push(want));
-  }
-
-  #lastTickets(): boolean {
-    return this.#runTicket();
   }
 
   #nextInput(): boolean {

@@ -71,7 +71,7 @@ export function withTrace(module: Module, { steps }: Placed, buffer: Buffer) {
     if (placed === undefined) return undefined;
     const fresh: Letter[] = ['i', 'i', ...(Object.keys(letterCodes) as Letter[])];
     const [count, address] = [body.locals.length, body.locals.length + 1];
-    const held = (letter: Letter) => body.locals.length + 2 + fresh.indexOf(letter, 2) - 2;
+    const held = (letter: Letter) => body.locals.length + fresh.indexOf(letter, 2);
     const code: number[] = [];
     placed.forEach((step, i) => {
       const { instruction, begins } = step;

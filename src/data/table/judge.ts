@@ -275,10 +275,8 @@ export function judgeColumn(column: ColumnFacts, habits: Habits, options: Judgin
     const categories = [...column.texts.keys()].sort();
     return judged(isWhole ? { kind: 'category', categories } : openCategories);
   }
-  if (asked === 'numeric') {
-    const number = judgeNumber(column, habits, options, true);
-    if (number !== undefined) return number;
-  }
+  // A column that is declared numeric gets a judgement or an error.
+  if (asked === 'numeric') return judgeNumber(column, habits, options, true)!;
   const identifier = named ? judgeIdentifier(column) : undefined;
   if (identifier !== undefined) return identifier;
   if (hasNumberedDates(column)) {

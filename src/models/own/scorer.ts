@@ -40,7 +40,7 @@ export function tablesOf({ f32, i32 }: Arena, tensors: readonly Tensor[]): Train
 }
 
 /** Yields each row with its label, for any kind of data. */
-function* known(
+function* rowsWithLabels(
   data: Dataset,
   ctx: OwnRows,
 ): Generator<readonly [row: { number: number }, y: number]> {
@@ -82,7 +82,7 @@ export function scorerOf(score: Score): Program<ScorerOptions, PartitionWork, Tr
       const { arena, data, options, state } = ctx;
       const scores = ctx.buffer('scores') / 8;
       const sums = [0, 0, 0, 0, 0];
-      for (const [row, y] of known(data, ctx)) {
+      for (const [row, y] of rowsWithLabels(data, ctx)) {
         const found = score(state, row, options.options);
         const value = typeof found === 'object' ? largest(found) : found;
         if (!Number.isFinite(value)) throw noNumber(row.number, value);

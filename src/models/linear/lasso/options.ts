@@ -6,7 +6,7 @@ import { weightsOption } from '../../contract/weighing.ts';
 import { generalOptions, unusedOfLoss } from '../general/losses.ts';
 import { lambdaMax, pathOptions } from '../shared/lambdas.ts';
 import { standardizeOption } from '../shared/standardize.ts';
-import { independentOptions, jointOnly, scheduleOption } from '../shared/independent.ts';
+import { independentOptions, unusedIfJoint, scheduleOption } from '../shared/independent.ts';
 import type { LassoOptions } from './layout.ts';
 import type { Samples } from '../../../data/dataset.ts';
 
@@ -112,7 +112,7 @@ export function unusedOf({ lambda, path, folds, updates }: LassoValues): Unused<
   const instead = lambda === undefined ? 'with --path or --folds' : 'with --lambda';
   return {
     ...lockStepOnly,
-    ...(updates === 'joint' ? jointOnly : { workingSet: 'with --updates independent' }),
+    ...(updates === 'joint' ? unusedIfJoint : { workingSet: 'with --updates independent' }),
     lambdaRatio: (hasPath || lambda !== undefined) && instead,
     pathRatio: !hasPath && 'without --path or --folds',
     oneStandardError: folds === 0 && 'without --folds',

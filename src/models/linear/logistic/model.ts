@@ -12,7 +12,7 @@ import { pathBeginsAnew, type Lambdas } from '../shared/lambdas.ts';
 import { explainClass } from '../shared/explain.ts';
 import { estimating } from '../shared/estimates.ts';
 import { standardizing } from '../shared/standardize.ts';
-import { jointOnly, refuseWeights, solveIndependent } from '../shared/independent.ts';
+import { unusedIfJoint, refuseWeights, solveIndependent } from '../shared/independent.ts';
 import { placeSoftmax, placeWeights, predictWith } from '../mlr/predict.ts';
 import type { Session, TrainRequest } from '../../contract/model.ts';
 import { lossesNeed, solveLosses, type Solved } from './solve.ts';
@@ -166,7 +166,7 @@ export const logistic = defineModel({
   options: logisticOptions,
   unused: ({ updates, path }) => ({
     ...lockStepOnly,
-    ...(updates === 'joint' && jointOnly),
+    ...(updates === 'joint' && unusedIfJoint),
     pathRatio: path === 0 && 'without --path',
   }),
   mustNotSpill({ updates, weights }) {

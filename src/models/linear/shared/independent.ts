@@ -57,7 +57,7 @@ export const independentOptions = {
 
 const alone = 'without --updates independent';
 /** Options that have no effect with `--updates joint`, each with the reason that the user is given. */
-export const jointOnly = {
+export const unusedIfJoint = {
   phaseSize: alone,
   dependencyThreshold: alone,
   priority: alone,
