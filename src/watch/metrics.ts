@@ -110,7 +110,7 @@ function sampleOf(name: string, [labels, value]: Value): string {
     const text = String(own).replaceAll(/[\\"]/g, '\\$&').replaceAll('\n', '\\n');
     return `${label}="${text}"`;
   });
-  const number = Number.isNaN(value) ? 'Nan' : String(value).replace(/^(-?)Infinity/, '$1Inf');
+  const number = Number.isNaN(value) ? 'NaN' : String(value).replace(/^(-?)Infinity/, '$1Inf');
   return `${name}${all.length > 0 ? `{${all.join(',')}}` : ''} ${number.replace(/^I/, '+I')}\n`;
 }
 

@@ -76,7 +76,7 @@ test('metrics: numbers that are not finite are told as such, before and after th
     const text = await response.text();
     return [...text.matchAll(/^perpetuum_progress\{name="(\w+)"\} (\S+)$/gm)].map((one) => one[0]);
   };
-  const told = ['best"} +Inf', 'loss"} Nan', 'gap"} 0'].map(
+  const told = ['best"} +Inf', 'loss"} NaN', 'gap"} 0'].map(
     (one) => `perpetuum_progress{name="${one}`,
   );
   try {
