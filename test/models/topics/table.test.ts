@@ -6,7 +6,7 @@ import { topicRows } from '../../../src/models/topics/shared/report/report.ts';
 import { placeTopics } from '../../../src/models/topics/shared/placed.ts';
 import { sparkline, topicTable } from '../../../src/models/topics/shared/report/table.ts';
 import { withHost } from '../../helpers/hosts.ts';
-import { placeCorpus, plantedModel, sparseOf } from '../../helpers/topics.ts';
+import { modelOf, placeCorpus, plantedModel, sparseOf } from '../../helpers/topics.ts';
 
 const row = (topic: number, words: string, overTime?: readonly number[]): TopicRow => ({
   topic,
@@ -99,6 +99,27 @@ test('report: the largest topics with words, and over time where documents have 
       shares,
       [...shares].sort((a, b) => b - a),
     );
+  });
+});
+
+test('report: a rare word is left out unless words are ranked by weight alone, as in details and on the page', async () => {
+  await withHost(1, async (host) => {
+    // Among 200,000 tokens a word needs 10 occurrences. Word 2 has 3, all in the largest topic.
+    const counts = [
+      [100_000, 100_000],
+      [20, 20],
+      [3, 0],
+    ];
+    const placed = placeTopics(host, modelOf(counts, [0.1, 0.1], 0.01));
+    const data = placeCorpus(host.arena, [[[0, 1]]], 3);
+    const trained = { placed, documents: sparseOf([[[0, 1]]]), data };
+    const hasRareWord = async (lambda: number) => {
+      const { rows } = await topicRows(host, trained, { show: 1, words: 3, lambda });
+      return rows[0]!.words.includes('word 2');
+    };
+    assert.is(await hasRareWord(1), true, 'weight');
+    assert.is(await hasRareWord(0), false, 'lift');
+    assert.is(await hasRareWord(0.6), false, 'relevance');
   });
 });
 

@@ -2,7 +2,7 @@
 //
 //   relevance   r = λ ln φ_kw + (1 − λ) ln (φ_kw / p_w),  p_w = n_w / Σ n   (Sievert, Shirley 2014)
 //   weight      λ = 1: the most frequent words of the topic
-//   lift        λ = 0: the words that are most specific to the topic; rare words would win, so `least` matters
+//   lift        λ = 0: the words that are most specific to the topic. Rare words would win: λ < 1 leaves them out
 //
 // and its documents, by θ_dk.
 import type { DocTopics } from './trained-topics.ts';
@@ -18,8 +18,7 @@ import {
 import { call } from '../../call.ts';
 
 /** Minimum count that a word needs for its lift to be meaningful. */
-export const leastOf = (tokens: number): number =>
-  Math.max(1, Math.min(10, Math.round(tokens / 20_000)));
+const leastOf = (tokens: number): number => Math.max(1, Math.min(10, Math.round(tokens / 20_000)));
 
 /** Returns a ranked list, the best items first. */
 export type Ranked = (list: number) => readonly { readonly item: number; readonly score: number }[];
@@ -63,8 +62,6 @@ export type WordRanking = {
   readonly chosen?: readonly number[];
   /** 1 ranks by weight, 0 by lift. Default 1. */
   readonly lambda?: number;
-  /** Minimum count of a word in the training corpus. Default 1. */
-  readonly least?: number;
 };
 
 /** The top words of topics. With distributed words, each host ranks its own. */
@@ -74,7 +71,8 @@ export function topWords(
   ranking: WordRanking,
 ): Promise<Ranked> {
   const { model, tokens } = placed;
-  const { top, lambda = 1, least = 1 } = ranking;
+  const { top, lambda = 1 } = ranking;
+  const least = lambda === 1 ? 1 : leastOf(tokens);
   const { chosen = Array.from({ length: model.topics }, (_, topic) => topic) } = ranking;
   return ranked(memory, { count: chosen.length, top }, (lists, number) => {
     const slot = placeNumbers(memory, model.topics, chosen);

@@ -11,7 +11,7 @@ import type { Session } from '../../../contract/model.ts';
 import { entriesOf, type Memory } from '../placed.ts';
 import { hellinger } from '../similarity.ts';
 import { relevanceLambda } from '../relevance.ts';
-import { leastOf, topWords, typicalDocuments } from '../words.ts';
+import { topWords, typicalDocuments } from '../words.ts';
 import { topicRows, writePage } from './report.ts';
 import { bySize, documentText, wordText, type Trained } from './trained.ts';
 
@@ -33,13 +33,7 @@ async function topicDetails(
   const { model, tokens } = placed;
   const { totals, beta } = model;
   const lambda = lambdaOf(ask);
-  const ranking = {
-    top: ask.words,
-    lambda,
-    least: lambda === 1 ? 1 : leastOf(tokens),
-    chosen: shown,
-  };
-  const best = await topWords(memory, placed, ranking);
+  const best = await topWords(memory, placed, { top: ask.words, lambda, chosen: shown });
   const typical = await typicalDocuments(memory, placed, { documents, top: documentsTop });
   const compared = [...new Set([...shown, ...bySize(trained)])].slice(0, comparedMax);
   const { n, values } = await hellinger(memory, placed, compared);

@@ -3,7 +3,7 @@
 import { borrowed, entriesOf, type Memory, type PlacedTopics } from '../placed.ts';
 import { periodsOf, timelineOf } from './periods.ts';
 import { hellinger, planeOf, type Distances } from '../similarity.ts';
-import { leastOf, topWords, typicalDocuments, type Ranked } from '../words.ts';
+import { topWords, typicalDocuments, type Ranked } from '../words.ts';
 import type { DocTopics } from '../trained-topics.ts';
 import { circlesOf } from '../page/map.ts';
 import type { PageData, PageTopic } from '../page/types.ts';
@@ -54,8 +54,7 @@ function largest(placed: PlacedTopics): readonly number[] {
 async function wordsOf(memory: Memory, placed: PlacedTopics, order: readonly number[]) {
   const rankings: Ranked[] = [];
   for (const lambda of lambdas) {
-    const least = lambda === 1 ? 1 : leastOf(placed.tokens);
-    const ranking = { top: wordsTop, lambda, least, chosen: order };
+    const ranking = { top: wordsTop, lambda, chosen: order };
     rankings.push(await topWords(memory, placed, ranking));
   }
   const { place, keys } = places();

@@ -13,7 +13,7 @@ import { pageData, type PageContent } from './page-data.ts';
 import { periodsOf, timelineOf } from './periods.ts';
 import type { Memory } from '../placed.ts';
 import { relevanceLambda } from '../relevance.ts';
-import { leastOf, topWords, type Ranked } from '../words.ts';
+import { topWords, type Ranked } from '../words.ts';
 import { bySize, datesOf, documentText, wordText, type Trained } from './trained.ts';
 
 /** Maximum width of a sparkline: a wider one would leave no room for words. */
@@ -48,8 +48,7 @@ const shownOf = (trained: Trained, { show }: Rows) => bySize(trained).slice(0, s
 function rankWords(memory: Memory, trained: Trained, ask: Rows): Promise<Ranked> {
   const { placed } = trained;
   const { words: top, lambda } = ask;
-  const least = lambda === 0 ? leastOf(placed.tokens) : 1;
-  return topWords(memory, placed, { top, lambda, least, chosen: shownOf(trained, ask) });
+  return topWords(memory, placed, { top, lambda, chosen: shownOf(trained, ask) });
 }
 
 /** Ranks words on several hosts: each host ranks its own words, and the lists are merged. */
