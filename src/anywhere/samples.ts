@@ -4,7 +4,7 @@ import { dayText } from '../base/day-text.ts';
 import { softmax } from '../base/softmax.ts';
 import { predictsDates, type Schema } from '../data/table/schema.ts';
 import { tensorsOf, type Tensors } from '../data/tensors.ts';
-import { decide, type OperatingPoint } from '../judging/operating-point.ts';
+import { decide } from '../judging/operating-point.ts';
 import { calibratedScores, uncalibrated } from '../models/linear/svm/calibrated.ts';
 import { isNumbers, type Row } from './cells.ts';
 import {
@@ -15,6 +15,7 @@ import {
   type SavedModel,
 } from './row-model.ts';
 import { openRows } from './rows.ts';
+import type { OperatingPoint } from '../judging/wanted.ts';
 
 type Facts = {
   readonly classes: readonly string[];

@@ -6,7 +6,7 @@ import { countOf, type Dataset, type Samples } from '../data/dataset.ts';
 import { partsOf } from '../data/rows/parts.ts';
 import { ratingRows } from '../data/rows/ratings.ts';
 import { withTarget } from '../data/targets.ts';
-import { chooseThreshold, type OperatingPoint, type Wish } from '../judging/operating-point.ts';
+import { chooseThreshold, type Wish } from '../judging/operating-point.ts';
 import { metricsIn, type Report } from '../judging/report.ts';
 import { crossSplits, holdBack, type RowFacts, type Split } from '../judging/splits.ts';
 import { decisiveOf, meansOf } from '../judging/worth.ts';
@@ -26,18 +26,9 @@ import { joined } from '../base/joined.ts';
 import { joinPredictions, type Predictions } from '../models/contract/predictions.ts';
 import { divisionOf, takePart, type Division } from '../models/subset.ts';
 import { forgetCategories, type Grouping } from './row-groups.ts';
-import type { Unseen } from './unseen.ts';
 import { withColumns } from './saving.ts';
-
-/** How rows are held out. Without `share` and `folds`, the number of rows decides. */
-export type HeldBack = {
-  /** Fraction of the rows to hold out in a single split. */
-  readonly share?: number;
-  /** Number of cross-validation folds. */
-  readonly folds?: number;
-  /** True if the user asked for the evaluation. It then has no time limit, and its errors are reported. */
-  readonly asked: boolean;
-};
+import type { OperatingPoint } from '../judging/wanted.ts';
+import type { HeldBack, Unseen } from './unseen-types.ts';
 
 type Tried = Omit<Unseen, 'from' | 'files' | 'learntFrom'> & { readonly folds: number };
 

@@ -21,14 +21,13 @@ import type { HostOptions, JobHost } from '../supervisor/host.ts';
 import type { Consistency, Policy } from '../tables/freshness.ts';
 import type { Judged } from '../sim/judge.ts';
 import type { Glance } from './glance.ts';
-import type { HeldBack } from './held-back.ts';
 import type { Learnt } from './learnt.ts';
-import type { Unseen } from './unseen.ts';
 import type { NetworkOptions } from '../sim/options.ts';
 import type { VirtualRun } from '../sim/simulated-runs.ts';
 import type { SamplesOptions, TableOptions } from '../data/load/sample-options.ts';
 import type { CorpusOptions, TextOptions } from '../data/corpus/options.ts';
 import type { Opening } from '../data/tasks.ts';
+import type { HeldBack, Unseen } from './unseen-types.ts';
 
 export type InputOptions = FileForm & {
   /** CSV: name or number of the label column, or `last`. */

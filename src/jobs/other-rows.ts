@@ -13,18 +13,7 @@ import type { Model, Session, TrainRequest } from '../models/contract/model.ts';
 import { categoriesOf, copiesIn, firstCopies, type Copies, type Grouping } from './row-groups.ts';
 import { columnOf } from '../models/subset.ts';
 import { tryTraining } from './held-back.ts';
-
-/** Evaluation on rows that were not drawn at random. */
-export type OtherRows = { readonly report: Report } & (
-  | {
-      /** Held out: the latest rows, or whole groups. */
-      readonly by: 'time' | 'group';
-      /** The column with times or groups. */
-      readonly column: string;
-    }
-  /** Held out: rows without a duplicate in the training part. `copies` of all `rows` repeat an earlier row. */
-  | { readonly by: 'copies'; readonly copies: number; readonly rows: number }
-);
+import type { OtherRows } from './unseen-types.ts';
 
 type Found = {
   /** The rows, with the times or groups to split by. */

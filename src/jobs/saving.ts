@@ -14,7 +14,7 @@ import { hashModel } from '../models/contract/weights.ts';
 import { isSpread } from '../models/contract/windows.ts';
 import type { JobHost } from '../supervisor/host.ts';
 import type { JobHooks, TrainDone, TrainJob } from './job.ts';
-import type { Unseen } from './unseen.ts';
+import type { Unseen } from './unseen-types.ts';
 
 declare const PERPETUUM_VERSION: string;
 

@@ -4,8 +4,8 @@ import { limits } from '../base/limits.ts';
 import type { World } from '../base/world.ts';
 import { cellsOf, countOf, type Dataset, type Samples } from '../data/dataset.ts';
 import { partsOf } from '../data/rows/parts.ts';
-import { pointAt, type OperatingPoint, type Wish } from '../judging/operating-point.ts';
-import { evaluateModel, hasReport, type Evaluation } from '../models/contract/evaluate.ts';
+import { pointAt, type Wish } from '../judging/operating-point.ts';
+import { evaluateModel, hasReport } from '../models/contract/evaluate.ts';
 import type {
   Model,
   Session,
@@ -13,28 +13,11 @@ import type {
   TrainOutcome,
   TrainRequest,
 } from '../models/contract/model.ts';
-import { measureTraining, tryTraining, type HeldBack } from './held-back.ts';
+import { measureTraining, tryTraining } from './held-back.ts';
 import type { TrainJob } from './job.ts';
-import { learntRows, tryOtherRows, type OtherRows } from './other-rows.ts';
-
-/** The evaluation of a model on unseen rows, and where these came from. */
-export type Unseen = Evaluation & {
-  readonly from: 'files' | 'held back';
-  /** Names of the test files, if they were found in a folder. */
-  readonly files?: readonly string[];
-  /** For held-out rows: the number of folds, the main metric, and its value on each fold. */
-  readonly folds?: number;
-  readonly metric?: string;
-  readonly scores?: readonly number[];
-  readonly operatingPoint?: OperatingPoint;
-  /** Number of test rows that are also in the training set, if there are many. */
-  readonly learntFrom?: number;
-  /**
-   * Evaluation on later rows, or on rows of new groups. Present if the table suggests that new rows will be of that
-   * kind, and the model is worse on them.
-   */
-  readonly others?: OtherRows;
-};
+import { learntRows, tryOtherRows } from './other-rows.ts';
+import type { OperatingPoint } from '../judging/wanted.ts';
+import type { HeldBack, Unseen } from './unseen-types.ts';
 
 /** A model whose data was checked elsewhere. */
 type AnyTrainable = Pick<

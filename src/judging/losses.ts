@@ -8,19 +8,13 @@
 
 import { openKnownRows, type KnownRows, type Of } from './known-rows.ts';
 import { marginOfMean } from './margins.ts';
+import type { LossReport } from './loss-report.ts';
 
 export type NumberLoss =
   | { readonly kind: 'poisson' | 'gamma' }
   | { readonly kind: 'tweedie'; readonly power: number }
   | { readonly kind: 'huber'; readonly delta: number }
   | { readonly kind: 'quantile'; readonly quantile: number };
-
-/** The metrics of the losses, and their names in sentences. */
-export const lossWords = {
-  deviance: 'Mean deviance',
-  huberLoss: 'Mean Huber loss',
-  quantileLoss: 'Mean quantile loss',
-} as const;
 
 /** The metric of each loss. */
 export const lossNames = {
@@ -36,15 +30,6 @@ type Logarithmic = Extract<NumberLoss, { readonly kind: 'poisson' | 'gamma' | 't
 /** True if a model trained with this loss has a log link: its score is the logarithm of the mean. */
 export const isLogarithmic = (loss: NumberLoss | undefined): loss is Logarithmic =>
   loss !== undefined && ['poisson', 'gamma', 'tweedie'].includes(loss.kind);
-
-export type LossReport = {
-  readonly name: keyof typeof lossWords;
-  readonly value: number;
-  /** Half the width of its 95 % interval. */
-  readonly margin?: number;
-  /** Loss of always predicting the best constant; with exposures, the best constant per unit of exposure. */
-  readonly guess: number;
-};
 
 function tweedie(y: number, mean: number, power: number): number {
   const [p, q] = [1 - power, 2 - power];

@@ -3,14 +3,7 @@
 import { SystemError } from '../base/errors.ts';
 import { sidesOf, type Judged } from './classes.ts';
 import { descend } from './ranking.ts';
-import { wantedClass } from './wanted.ts';
-
-export type OperatingPoint = {
-  /** The class of interest. */
-  readonly label: string;
-  /** Minimum probability for a row to be assigned to this class. */
-  readonly threshold: number;
-};
+import { wantedClass, type OperatingPoint } from './wanted.ts';
 
 /** Costs of a missed row and of a false alarm, in any unit. */
 export type Costs = { readonly missed: number; readonly falseAlarm: number };

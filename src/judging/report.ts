@@ -1,5 +1,5 @@
 // The evaluation of a model on labelled rows, as plain data, with a trivial baseline for comparison.
-import type { LossReport } from './losses.ts';
+import type { LossReport } from './loss-report.ts';
 
 /** Number of rows of class `from` that were predicted as class `to`. Both are class indices. */
 export type Mistake = { readonly from: number; readonly to: number; readonly rows: number };

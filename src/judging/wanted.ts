@@ -1,7 +1,13 @@
 // The class of interest: the label that means yes, or the rarer of two. Predictions are sorted by its probability,
 // and explanations and scores of two classes are about it.
 import { truthPairs } from '../base/truths.ts';
-import type { OperatingPoint } from './operating-point.ts';
+
+export type OperatingPoint = {
+  /** The class of interest. */
+  readonly label: string;
+  /** Minimum probability for a row to be assigned to this class. */
+  readonly threshold: number;
+};
 
 /** Pairs of labels for yes and no, in addition to `truthPairs`, which apply to any column. */
 const others = 'ja/nee waar/onwaar verdadeiro/falso j/n o/n s/n v/f w/f 1/0 1/-1';

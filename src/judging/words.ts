@@ -1,9 +1,9 @@
 // The sentences of an evaluation, for terminals and pages.
 import { dayText } from '../base/day-text.ts';
 import { printable } from '../base/printable.ts';
-import { lossWords } from './losses.ts';
 import type { Costs } from './operating-point.ts';
 import type { ClassReport, Decile, NumberReport, OneClass, Report } from './report.ts';
+import { lossWords } from './loss-report.ts';
 
 export const percent = (share: number | null) =>
   share === null ? '-' : `${(100 * share).toFixed(1)} %`;

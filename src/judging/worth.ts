@@ -1,5 +1,5 @@
 // Compares models: chooses the main metric, and averages it over the folds.
-import { lossWords } from './losses.ts';
+import { lossWords } from './loss-report.ts';
 
 type Metrics = Readonly<Record<string, number>>;
 

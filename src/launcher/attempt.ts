@@ -5,13 +5,14 @@ import { randomBytes } from 'node:crypto';
 import { bindAddress } from '../base/place.ts';
 import type { TrainJob } from '../jobs/job.ts';
 import type { FromHost } from './channel.ts';
-import type { LauncherOutput, RankEnd } from './launcher-machine.ts';
+import type { LauncherOutput } from './launcher-machine.ts';
 import { headOf, HeadedLines, isOwn } from './line-head.ts';
 import { threadsOf, type LaunchPlan, type RankPlan } from './plan.ts';
 import { forkRank, type RankListener, type RankProcess } from './rank-process.ts';
 import type { Renderer } from './renderer.ts';
 import { entryName, packCode } from './remote/bootstrap.ts';
 import { startRemoteRank } from './remote/remote-rank.ts';
+import type { RankEnd } from './guardian-machine.ts';
 
 /** Settings shared by all attempts of a launch. */
 export type Settings = {

@@ -33,12 +33,19 @@ import {
   warnedText,
   type Verdict,
 } from './endings.ts';
-import { adviceOn, howEnded, limitOn } from './last-words.ts';
-import type { RankEnd } from './launcher-machine.ts';
+import { adviceOn, howEnded, limitOn, type SilentEnd } from './last-words.ts';
 import type { Report } from './reports.ts';
 import type { TerminalInput } from './terminal.ts';
 import type { FromHost } from './channel.ts';
 import { bytesText, valuesText } from '../base/format.ts';
+
+/** End of a host process. */
+export type RankEnd = SilentEnd & {
+  /** The reason why the process was never started. */
+  readonly fault?: Fault;
+  /** Replaces the description of the exit, e.g. `its connection was lost`. */
+  readonly how?: string;
+};
 
 export type GuardianInput =
   | { readonly kind: 'message'; readonly message: FromHost }

@@ -35,18 +35,10 @@ import {
   warnedText,
   type Verdict,
 } from './endings.ts';
-import type { GuardianConfig } from './guardian-machine.ts';
-import { adviceOn, howEnded, isOwnEnd, type SilentEnd } from './last-words.ts';
+import type { GuardianConfig, RankEnd } from './guardian-machine.ts';
+import { adviceOn, howEnded, isOwnEnd } from './last-words.ts';
 import type { Report } from './reports.ts';
 import type { TerminalInput } from './terminal.ts';
-
-/** End of a host process. */
-export type RankEnd = SilentEnd & {
-  /** The reason why the process was never started. */
-  readonly fault?: Fault;
-  /** Replaces the description of the exit, e.g. `its connection was lost`. */
-  readonly how?: string;
-};
 
 export type LauncherInput =
   /** The first input. */

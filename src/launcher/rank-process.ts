@@ -8,8 +8,8 @@ import type { FromHost, ToHost } from './channel.ts';
 import type { HostProcess } from './inner-host.ts';
 import { LastWords } from './last-words.ts';
 import { watchMemoryKills } from './memory-kills.ts';
-import type { RankEnd } from './launcher-machine.ts';
 import { Leftovers } from './leftovers.ts';
+import type { RankEnd } from './guardian-machine.ts';
 
 export type RankListener = {
   message(message: FromHost): void;

@@ -4,7 +4,9 @@
 // Read as an i32, an address above 2 GiB is negative, and so is the result of `& ~15`, `| 0` or `>>` on it. Kernels
 // accept such an address, but an array index computed from it is wrong.
 import { assert } from '../base/assert.ts';
-import type { Arena } from './arena.ts';
+
+/** An arena's views of the shared memory. */
+type Views = { readonly i32: Int32Array; readonly u32: Uint32Array };
 
 /** Rounds a size or an address up to a multiple of `step`. */
 export function align(bytes: number, step: number): number {
@@ -17,14 +19,14 @@ function checked(word: number | undefined): number {
 }
 
 /** Reads the address that a plan or a kernel has written at `at`. */
-export const readAddress = ({ u32 }: Pick<Arena, 'u32'>, at: number): number =>
+export const readAddress = ({ u32 }: Pick<Views, 'u32'>, at: number): number =>
   checked(u32[at / 4]);
 
 /** Reads the i32 at `at`: a count, or an offset. */
-export const readInteger = ({ i32 }: Pick<Arena, 'i32'>, at: number): number =>
+export const readInteger = ({ i32 }: Pick<Views, 'i32'>, at: number): number =>
   checked(i32[at / 4]);
 
-export function writeAddress({ u32 }: Pick<Arena, 'u32'>, at: number, address: number): void {
+export function writeAddress({ u32 }: Pick<Views, 'u32'>, at: number, address: number): void {
   checked(u32[at / 4]);
   u32[at / 4] = address;
 }

@@ -11,10 +11,11 @@ import { speedscopeOf } from './files/speedscope.ts';
 import { profilePage } from './html.ts';
 import { kernelRows } from './kernel-rows.ts';
 import { lanesOf, withSources, type RankProfile } from './lanes.ts';
-import { knownLimits, type MachineLimits } from './limits.ts';
+import { knownLimits } from './limits.ts';
 import { openSources } from './sources.ts';
 import { profileText, type Profile } from './text.ts';
 import { timeColumns } from './times.ts';
+import type { MachineLimits } from './rates.ts';
 
 declare const PERPETUUM_VERSION: string;
 

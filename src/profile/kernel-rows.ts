@@ -2,8 +2,8 @@
 import type { KernelTimes } from '../memory/kernel-meter.ts';
 import type { Work } from '../wasm/facts.ts';
 import type { RankProfile } from './lanes.ts';
-import type { MachineLimits } from './limits.ts';
 import { limitOf, type Limit } from './roofline.ts';
+import type { MachineLimits } from './rates.ts';
 
 export type KernelRow = {
   readonly name: string;

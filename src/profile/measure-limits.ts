@@ -6,8 +6,8 @@
 //
 // Each rate is taken from the fastest of several rounds, because disturbances only make rounds slower.
 import { createMemory } from '../memory/arena.ts';
-import type { MachineLimits, Rates } from './limits.ts';
 import { lineBytes, openProbes, type Probes } from './probes.ts';
+import type { MachineLimits, Rates } from './rates.ts';
 
 /** The shared memory of a measurement: a first page for synchronization, then `bytes` bytes to read and copy. */
 export type Field = { readonly memory: WebAssembly.Memory; readonly bytes: number };

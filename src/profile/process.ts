@@ -4,10 +4,10 @@ import { fork } from 'node:child_process';
 import { fromFault, SystemError, type Fault } from '../base/errors.ts';
 import { hostFlags } from '../launcher/fork-host.ts';
 import type { KernelName } from '../memory/signatures.ts';
-import type { MachineLimits } from './limits.ts';
 import type { KernelTimes } from './measure-kernels.ts';
 import type { OwnProfile, OwnTask } from './own/measure.ts';
 import type { PairRun, PairTask } from './own/pair.ts';
+import type { MachineLimits } from './rates.ts';
 
 export type LimitsTask = { readonly kind: 'limits'; readonly threads: number };
 

@@ -4,26 +4,9 @@
 import type { PrngState } from '../base/prng.ts';
 import type { ScheduleContext } from './program.ts';
 import type { StepState } from './steps.ts';
+import type { Plain, Parts, Spread } from './pass-state.ts';
 
-/** Data without functions, classes and addresses. */
-export type Plain =
-  | number
-  | string
-  | boolean
-  | null
-  | undefined
-  | Float64Array
-  | readonly Plain[]
-  | { readonly [name: string]: Plain };
-
-/** For each buffer, and each table that is written in place, by name: how many leading bytes belong to the state. */
-export type Parts = Readonly<Record<string, number>>;
-
-/** For each kind of spread state that is checkpointed, by name: the size in bytes of each of its pieces. */
-export type PieceSizes = Readonly<Record<string, readonly number[]>>;
-
-/** The pieces that belong to a state. */
-export type PiecesOf = (state: Plain) => PieceSizes | undefined;
+export type { Parts, Spread } from './pass-state.ts';
 
 /** Saved state of a run after a pass. */
 export type Kept = {
@@ -58,9 +41,6 @@ export type Filing = {
   readonly number: number;
   readonly parts: readonly HeldBytes[];
 };
-
-/** The pieces that are checkpointed. `home` gives the worker whose host holds a piece between two passes. */
-export type Spread = { readonly sizes: PieceSizes; home(piece: number): number };
 
 type Walk<Work, Answer, T> = Generator<readonly Work[], T, readonly Answer[]>;
 

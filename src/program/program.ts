@@ -23,10 +23,10 @@ import type { ArrayOf, ArrayType, SharedArray } from '../memory/arrays.ts';
 import type { Pieces } from '../memory/pieces.ts';
 import type { Kernels } from '../memory/signatures.ts';
 import type { Progress, ScheduleEvent } from './events.ts';
-import type { Parts, PieceSizes, PiecesOf, Plain, Spread } from './passes.ts';
 import type { Range } from '../base/ranges.ts';
-import type { TableSpec } from '../tables/table.ts';
 import type { TableView } from '../tables/views.ts';
+import type { TableSpec } from '../tables/types.ts';
+import type { Parts, PieceSizes, PiecesOf, Plain, Spread } from './pass-state.ts';
 
 export type { TableSpec };
 

@@ -1,7 +1,7 @@
 // Runs of the report: each is a command line of perpetuum, so that anyone can repeat it.
 import type { SimulatedPolicy, TrainDone } from '../jobs/job.ts';
 import type { Metrics } from '../models/contract/options.ts';
-import type { MachineLimits } from '../profile/limits.ts';
+import type { MachineLimits } from '../profile/rates.ts';
 
 export type Run = {
   /** Arguments after `perpetuum`. */

@@ -4,10 +4,11 @@ import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
-import { measureLimits, type MachineLimits } from '../profile/limits.ts';
+import { measureLimits } from '../profile/limits.ts';
 import { runAsTyped } from './killer.ts';
 import { Lane } from './lane.ts';
 import { keyOf, type Line, type Results, type Run } from './run.ts';
+import type { MachineLimits } from '../profile/rates.ts';
 
 type RunnerOptions = {
   /** Number of simultaneous runs. */

@@ -10,20 +10,15 @@ import { planPieces, type PiecesPlan } from '../memory/pieces.ts';
 import type { Policy } from '../tables/freshness.ts';
 import type { TicketRoom } from './record/tickets.ts';
 import { rangeOf, type Range } from '../base/ranges.ts';
-import { planScratch } from './scratch.ts';
+import { planScratch, type ScratchPlan } from './scratch.ts';
 import { fillTables } from '../tables/initial.ts';
-import {
-  checkReplaced,
-  isLockStep,
-  planTables,
-  type TablePlan,
-  type TableSpec,
-} from '../tables/table.ts';
+import { checkReplaced, isLockStep, planTables, type TablePlan } from '../tables/table.ts';
 import { clocksOf, listOf } from '../program/module.ts';
 import type { Kept } from '../program/passes.ts';
 import type { AnyProgram, BufferSpec, Setup } from '../program/program.ts';
 import { fillStates, firstStates, ownBuffer, planStates, stateBytes } from './own-state.ts';
 import type { OwnStatePlan } from './own-state.ts';
+import type { TableSpec } from '../tables/types.ts';
 
 /** Source of a program for actors: a built-in name, or the URL of a module that exports `program`. */
 export type ProgramSource =
@@ -34,7 +29,7 @@ export type ProgramSource =
       readonly part?: 'scorer' | 'reader';
     };
 
-export type RunPlan = {
+export type RunPlan = ScratchPlan & {
   readonly program: ProgramSource;
   /** URL of the user's kernel module, if the program has one. */
   readonly userKernels: string | undefined;
@@ -47,8 +42,6 @@ export type RunPlan = {
   readonly seed: number;
   readonly policy: Policy;
   readonly audit: boolean;
-  /** True to check the kernels' memory bounds: see bounds.ts. */
-  readonly check?: boolean;
   /** The state of an earlier run that this one resumes. */
   readonly resume?: Kept | undefined;
   /** Minimum time between two checkpoints; if absent, none are saved. */
@@ -70,8 +63,6 @@ export type RunPlan = {
   readonly pieces: Readonly<Record<string, PiecesPlan>>;
   /** Layout of the partitions' state in its buffer; undefined if the program keeps none. */
   readonly ownState: OwnStatePlan | undefined;
-  /** Private memory of threads: see scratch.ts. `bytes` is the size of the part that a program uses. */
-  readonly scratch: { readonly at: number; readonly bytes: number };
   /** Names of the buffers that the run allocated itself. In a checked run they have guards. */
   readonly ownBuffers: readonly string[];
   /**

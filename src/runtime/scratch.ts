@@ -6,7 +6,6 @@ import { limits } from '../base/limits.ts';
 import { readAddress, writeAddress } from '../memory/address.ts';
 import { allocateCleared, type Arena } from '../memory/arena.ts';
 import { guardBytes } from '../memory/guards.ts';
-import type { RunPlan } from './plan.ts';
 
 const owners = { program: 0, runtime: 4 } as const;
 const lineBytes = 8;
@@ -15,10 +14,18 @@ const lineBytes = 8;
 export const planScratch = (arena: Arena, threads: number): number =>
   allocateCleared(arena, (threads + 2) * lineBytes);
 
+/** The fields of a run's plan that place the scratch memory. */
+export type ScratchPlan = {
+  /** True to check the kernels' memory bounds: see bounds.ts. */
+  readonly check?: boolean;
+  /** Private memory of threads. `bytes` is the size of the part that a program uses. */
+  readonly scratch: { readonly at: number; readonly bytes: number };
+};
+
 type Place = {
   readonly arena: Arena;
   readonly thread: number;
-  readonly plan: Pick<RunPlan, 'scratch' | 'check'>;
+  readonly plan: ScratchPlan;
 };
 
 /** Address of a thread's reserved memory, with guards around it. */

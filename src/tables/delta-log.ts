@@ -12,7 +12,7 @@ import { assert } from '../base/assert.ts';
 import { SystemError } from '../base/errors.ts';
 import { align } from '../memory/address.ts';
 import type { Arena } from '../memory/arena.ts';
-import type { TablePlan } from './table.ts';
+import type { TablePlan } from './types.ts';
 
 const HEADER_BYTES = 16;
 export const recordKind = { range: 0, rows: 1, entries: 2, span: 3 } as const;

@@ -3,27 +3,17 @@
 import { assert } from '../base/assert.ts';
 import { SystemError } from '../base/errors.ts';
 import { rangeOf } from '../base/ranges.ts';
-import type { Arena } from '../memory/arena.ts';
-import type { Kernels } from '../memory/signatures.ts';
 import { recordKind, type DeltaLog, type DeltaRecord } from './delta-log.ts';
 import { reduceRecord } from './reduce.ts';
 import { mergeSparseRow } from './sparse-rows.ts';
-import type { TablePlan } from './table.ts';
+import type { TablePlan, FoldPlace, RowRange } from './types.ts';
+
+export type { FoldPlace, RowRange } from './types.ts';
 
 /** Part `index` of `of`: the rows from rows·index/of up to rows·(index + 1)/of. */
 type Share = { readonly index: number; readonly of: number };
 
 export const wholeTable: Share = { index: 0, of: 1 };
-
-export type FoldPlace = {
-  readonly arena: Arena;
-  readonly kernels: Kernels;
-  /** Exports of the program's own module, for reducers. */
-  readonly userKernels: Readonly<Record<string, (...args: number[]) => number>>;
-  /** Scratch for merging sparse rows, and for reducers: reserved when it is first read. */
-  readonly scratch: number;
-  readonly scratchBytes: number;
-};
 
 /** The error of an update that made `row` infinite or NaN. */
 export function notFinite(table: TablePlan, row: number, clock: number): SystemError {
@@ -31,9 +21,6 @@ export function notFinite(table: TablePlan, row: number, clock: number): SystemE
   const remedy = 'training diverged: take smaller steps';
   return new SystemError('ERR_NOT_FINITE', `${what}; ${remedy}`);
 }
-
-/** The half-open range of rows [first, last). */
-export type RowRange = { readonly first: number; readonly last: number };
 
 function foldRange(
   place: FoldPlace,

@@ -1,11 +1,8 @@
 // Values of tables before the first push. Every host computes the same, so nothing is sent.
-import { createPrng, type Prng } from '../base/prng.ts';
+import { createPrng } from '../base/prng.ts';
 import { SystemError } from '../base/errors.ts';
 import type { Arena } from '../memory/arena.ts';
-import type { TablePlan, TableSpec } from './table.ts';
-
-/** Initial values of a row, one for each column. `prng` depends on the run's seed and the row. */
-export type Initial = (row: number, prng: Prng) => ArrayLike<number>;
+import type { TablePlan, TableSpec } from './types.ts';
 
 const stepRows = 256;
 

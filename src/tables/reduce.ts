@@ -5,46 +5,7 @@ import { limits } from '../base/limits.ts';
 import { align } from '../memory/address.ts';
 import type { Arena } from '../memory/arena.ts';
 import { recordKind, type DeltaRecord } from './delta-log.ts';
-import type { FoldPlace, RowRange } from './fold.ts';
-import type { TablePlan, TableSpec } from './table.ts';
-
-/**
- * Methods by which the owner of a dense row applies a delta:
- *
- * - `nonnegative`: A ← max(0, A + Δ).
- * - `softThreshold`: A + Δ, moved towards 0 by the given amount: the proximal step of the L1 norm.
- * - `adaRevision`: Δ is an unscaled step, that is, a negative gradient. It is scaled for each parameter by
- *   initialStep / √(1 + Σ squares), and revised for the deltas that others have applied since it was computed
- *   (McMahan & Streeter 2014). Keeps 16 bytes for each parameter next to the table.
- * - `kernel`: an export of the program's own kernel module, called with
- *   (count, rowBytes, rows, deltas, base): for i < count, the row whose number is the i-th i32 at
- *   `rows` is at base + number · rowBytes and receives the delta row at deltas + i · rowBytes.
- *   It returns −1, or the number of a row that is not finite.
- *
- * - `replace`: the sum of a clock's deltas replaces the whole table: rows without deltas become 0. For programs
- *   without `schedule` whose tables all have staleness 0. A clock that changes nothing leaves the table as it is.
- *
- * Each row of each inc is reduced as one delta. Except in bulk-synchronous runs, another host sums its incs to a row
- * between two sends into one delta. A row of zeros is skipped.
- */
-export type Reducer =
-  | 'nonnegative'
-  | 'replace'
-  | { readonly softThreshold: number }
-  | { readonly adaRevision: { readonly initialStep: number } }
-  | { readonly kernel: string };
-
-/** How a delta is added. `replace` has no such rule: it clears the table before a clock, see `forget` in fold.ts. */
-type Rule = Exclude<Reducer, 'replace'>;
-
-export type ReducerPlan = {
-  readonly how: Rule;
-  /** The rows of this host: only these are reduced. */
-  readonly own: RowRange;
-  /** Address that the state of row 0 would have, and the stride between rows' states in bytes. */
-  readonly state: number;
-  readonly stateBytes: number;
-};
+import type { TablePlan, TableSpec, FoldPlace, RowRange, ReducerPlan } from './types.ts';
 
 /** The reason why a table cannot have its reducer, or undefined. */
 export function reducerRefusal(spec: TableSpec): string | undefined {

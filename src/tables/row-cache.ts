@@ -11,23 +11,7 @@
 import { assert } from '../base/assert.ts';
 import { SystemError } from '../base/errors.ts';
 import { allocateCleared, type Arena } from '../memory/arena.ts';
-import type { RowRange } from './fold.ts';
-import type { TablePlan, TableSpec } from './table.ts';
-
-export type CachePlan = {
-  readonly own: RowRange;
-  /** Address of the first own row. */
-  readonly base: number;
-  readonly slots: number;
-  /** Address of slot 0. */
-  readonly at: number;
-  /** An i32 for each row: its slot + 1, or 0. */
-  readonly map: number;
-  /** 4 × i32 for each slot: { row + 1 or 0, pins, used since the hand's last round, 0 }. */
-  readonly slotWords: number;
-  /** { hand, count }, then the numbers of the evicted rows, which must be reported to their owners. */
-  readonly gone: number;
-};
+import type { TablePlan, TableSpec, RowRange, CachePlan } from './types.ts';
 
 /** The reason why a table cannot have its `cacheRows`, or undefined. */
 export function cacheRefusal(

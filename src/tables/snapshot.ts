@@ -7,7 +7,8 @@ import type { Arena } from '../memory/arena.ts';
 import type { Kernels } from '../memory/signatures.ts';
 import { locateRows } from './row-cache.ts';
 import { sparseRow } from './sparse-rows.ts';
-import { directoryBytes, type TablePlan } from './table.ts';
+import { directoryBytes } from './table.ts';
+import type { TablePlan } from './types.ts';
 
 /** Declared rows: `count` row numbers (i32) at address `at`. */
 export type Rows = { readonly at: number; readonly count: number };

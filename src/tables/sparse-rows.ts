@@ -4,8 +4,8 @@ import { SystemError } from '../base/errors.ts';
 import { assert } from '../base/assert.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { DeltaRecord } from './delta-log.ts';
-import type { FoldPlace } from './fold.ts';
-import { directoryBytes, type TablePlan } from './table.ts';
+import { directoryBytes } from './table.ts';
+import type { TablePlan, FoldPlace } from './types.ts';
 
 /** Size of a row, and the byte offsets of its columns and values. */
 type SparseRow = {

@@ -8,65 +8,12 @@ import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
 import { align } from '../memory/address.ts';
 import { allocateCleared, type Arena } from '../memory/arena.ts';
-import type { Initial } from './initial.ts';
-import type { RowRange } from './fold.ts';
-import { cacheRefusal, planCache, type CachePlan } from './row-cache.ts';
-import { planReducer, reducerRefusal, type Reducer, type ReducerPlan } from './reduce.ts';
+import { cacheRefusal, planCache } from './row-cache.ts';
+import { planReducer, reducerRefusal } from './reduce.ts';
 import { tightest, type Consistency, type Policy } from './freshness.ts';
+import type { TableSpec, TablePlan, RowRange } from './types.ts';
 
-export type TableSpec = {
-  readonly name: string;
-  readonly rows: number;
-  readonly columns: number;
-  /** Default f32. i32 sums are exact in any order. */
-  readonly type?: 'f32' | 'i32';
-  /**
-   * Default dense. Sparse rows hold only their nonzero entries, by column. With `sorted`, a push reads them by
-   * value, the largest first and equal ones by column. That costs a copy: use it for rows that are read in part,
-   * like the topics of a word.
-   */
-  readonly layout?: 'dense' | 'sparse' | 'sorted';
-  /** Clocks that a read may lag. Default: the run's staleness. 0 is bulk-synchronous. */
-  readonly staleness?: number;
-  /**
-   * How `push` accesses the table. `snapshot` (default): it reads all rows, as they were before the push began. `rows`:
-   * it reads only the rows that `reads` declares. `owned`: it reads and writes in place; for programs whose schedule
-   * gives the workers disjoint rows. `none`: it never reads.
-   */
-  readonly access?: 'snapshot' | 'rows' | 'owned' | 'none';
-  /**
-   * For dense tables with access `rows` on several hosts: the maximum number of other hosts' rows that a host caches.
-   * Rows that were not used recently are evicted. The cache must hold all rows that the workers of a host read and
-   * write in a clock, and in the clocks that they may be ahead. The host's memory holds only its own rows and the
-   * cached ones, even at the end of the run.
-   */
-  readonly cacheRows?: number;
-  /** Rule by which the owner of a row applies deltas; by default it adds them. */
-  readonly reducer?: Reducer;
-  /** Values of a dense table before the first push; default 0. Only for tables that the program's `tables` declares. */
-  readonly initial?: Initial;
-};
-
-export type TablePlan = Required<
-  Omit<TableSpec, 'staleness' | 'layout' | 'reducer' | 'cacheRows' | 'initial'>
-> & {
-  readonly id: number;
-  readonly layout: 'dense' | 'sparse';
-  /** Order in which a push finds the entries of a sparse row. */
-  readonly order: 'column' | 'value';
-  readonly policy: Policy;
-  readonly reducer: ReducerPlan | undefined;
-  /** True if the sum of a clock's deltas replaces the whole table. */
-  readonly replaces: boolean;
-  /** If set, rows of other hosts are in cache slots, and only own rows can be addressed through `at`. */
-  readonly cache: CachePlan | undefined;
-  readonly rowBytes: number;
-  /**
-   * Byte offset of the rows (dense) or of the directory (sparse). For a cached table it is the offset that row 0 would
-   * have. That may be negative, which works because kernels compute addresses modulo 2^32.
-   */
-  readonly at: number;
-};
+export type { TablePlan } from './types.ts';
 
 /** Bytes of one entry of a sparse table's directory. */
 export const directoryBytes = 16;

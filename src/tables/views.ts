@@ -5,7 +5,7 @@ import type { Arena } from '../memory/arena.ts';
 import type { Kernels } from '../memory/signatures.ts';
 import type { DeltaLog } from './delta-log.ts';
 import { rankEntries, sparseRow, type Entries } from './sparse-rows.ts';
-import type { TablePlan } from './table.ts';
+import type { TablePlan } from './types.ts';
 
 /** A table as a push sees it. Byte offsets are for kernels. */
 export type TableView = {

@@ -4,7 +4,6 @@ import * as assert from 'uvu/assert';
 import { parse } from '../../src/cli/arguments/parse.ts';
 import { resultText } from '../../src/cli/result.ts';
 import type { JobDone, TrainDone } from '../../src/jobs/job.ts';
-import type { Unseen } from '../../src/jobs/unseen.ts';
 import { judgeNumbers } from '../../src/judging/numbers.ts';
 import { metricsIn, type Report } from '../../src/judging/report.ts';
 import type { TopicsListing } from '../../src/models/contract/listings.ts';
@@ -12,6 +11,7 @@ import type { Explanation } from '../../src/models/explain/explanation.ts';
 import { metricName } from '../../src/watch/reading/progress.ts';
 import { fakeModels } from '../helpers/fake-models.ts';
 import { judgeClasses } from '../helpers/judge-classes.ts';
+import type { Unseen } from '../../src/jobs/unseen-types.ts';
 
 const done: TrainDone = {
   model: 'logistic',

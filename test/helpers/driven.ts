@@ -5,12 +5,12 @@ import { openOwnRows } from '../../src/runtime/own-rows.ts';
 import type { BegunPhase, Context } from '../../src/program/program.ts';
 import type { Samples } from '../../src/data/dataset.ts';
 import { linearPhases } from '../../src/models/linear/independent/program.ts';
-import type { PhaseWork } from '../../src/models/linear/independent/worker.ts';
 import type { Host } from '../../src/supervisor/host.ts';
 import type { Design } from '../oracle/coordinate.ts';
 import { phasesRequest, placeDesign, solvedOf, type Ask, type Solved } from './designs.ts';
 import { withHost } from './hosts.ts';
 import { prngOf } from './lab.ts';
+import type { PhaseWork } from '../../src/models/linear/independent/phase.ts';
 
 type Driven = Solved & {
   /** In order: the dispatched works, and those in flight besides. */

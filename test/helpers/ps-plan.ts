@@ -5,7 +5,7 @@ import type { Sending } from '../../src/runtime/plan.ts';
 import { noFaults, transientStragglers, type FaultPlan } from '../../src/sim/faults.ts';
 import { drawFaults } from './drawn-faults.ts';
 import type { SessionSettings } from '../../src/sim/virtual-host.ts';
-import type { TableSpec } from '../../src/tables/table.ts';
+import type { TableSpec } from '../../src/tables/types.ts';
 
 export type FuzzPlan = {
   readonly seed: number;

@@ -4,9 +4,9 @@
 import { SystemError } from '../../src/base/errors.ts';
 import type { Prng } from '../../src/base/prng.ts';
 import { defineProgram, type PartitionWork, type PushContext } from '../../src/program/program.ts';
-import type { TableSpec } from '../../src/tables/table.ts';
 import type { TableView } from '../../src/tables/views.ts';
 import type { FuzzPlan } from './ps-plan.ts';
+import type { TableSpec } from '../../src/tables/types.ts';
 
 export type Report = {
   read(read: { table: number; row: number; column: number; value: number } & At): void;

@@ -6,7 +6,7 @@ import { decodeKept, encodeKept } from '../../src/jobs/checkpoint/bytes.ts';
 import { plainSending } from '../../src/jobs/cluster.ts';
 import type { TrainDone } from '../../src/jobs/job.ts';
 import type { FromHost } from '../../src/launcher/channel.ts';
-import type { LauncherInput, RankEnd } from '../../src/launcher/launcher-machine.ts';
+import type { LauncherInput } from '../../src/launcher/launcher-machine.ts';
 import {
   RestartMachine,
   type RestartConfig,
@@ -21,6 +21,7 @@ import { VirtualTime, type VirtualEvent } from '../../src/sim/virtual-time.ts';
 import { memoryOf } from './fuzz-hosts.ts';
 import { noData } from './hosts.ts';
 import { partitions, restartsProgram, sumAfter } from './restarts-program.ts';
+import type { RankEnd } from '../../src/launcher/guardian-machine.ts';
 
 /** Planted bugs, which replace correct parts, so that there is something to find. */
 export type Planted = {

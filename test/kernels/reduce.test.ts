@@ -2,8 +2,8 @@
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { floats, integers, onEveryBuild, prngOf, same } from '../helpers/lab.ts';
-import type { Reducer } from '../../src/tables/reduce.ts';
 import { newCell, takeIn } from '../oracle/reducers.ts';
+import type { Reducer } from '../../src/tables/types.ts';
 
 const rows = 9;
 const cases: readonly (readonly [string, Reducer])[] = [

@@ -6,9 +6,9 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { serveGuardian } from '../../src/launcher/host-process.ts';
 import { forkAhead, forkHost, hostFlags } from '../../src/launcher/fork-host.ts';
-import type { RankEnd } from '../../src/launcher/launcher-machine.ts';
 import { forkRank } from '../../src/launcher/rank-process.ts';
 import { built } from '../helpers/command.ts';
+import type { RankEnd } from '../../src/launcher/guardian-machine.ts';
 
 const entry = new URL('./fake-host.js', import.meta.url);
 

@@ -5,11 +5,8 @@ import * as assert from 'uvu/assert';
 import type { FromHost } from '../../src/launcher/channel.ts';
 import type { JobDone, JobEvent, TrainDone } from '../../src/jobs/job.ts';
 import { LauncherMachine, type LauncherConfig } from '../../src/launcher/launcher-machine.ts';
-import type {
-  LauncherInput,
-  LauncherOutput,
-  RankEnd,
-} from '../../src/launcher/launcher-machine.ts';
+import type { LauncherInput, LauncherOutput } from '../../src/launcher/launcher-machine.ts';
+import type { RankEnd } from '../../src/launcher/guardian-machine.ts';
 
 const config: LauncherConfig = {
   hosts: ['a', 'b', 'c'],

@@ -3,8 +3,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { JobDone, TrainDone } from '../../src/jobs/job.ts';
 import type { FromHost } from '../../src/launcher/channel.ts';
-import type { RankEnd } from '../../src/launcher/launcher-machine.ts';
 import { RestartMachine, type RestartOutput } from '../../src/launcher/restart-machine.ts';
+import type { RankEnd } from '../../src/launcher/guardian-machine.ts';
 
 const end: RankEnd = { code: null, signal: 'SIGKILL', lastWords: [] };
 const away: RankEnd = {

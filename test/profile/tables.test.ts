@@ -4,10 +4,10 @@ import * as assert from 'uvu/assert';
 import type { KernelTimes } from '../../src/memory/kernel-meter.ts';
 import { digits } from '../../src/profile/figures.ts';
 import { kernelRows } from '../../src/profile/kernel-rows.ts';
-import type { MachineLimits, Rates } from '../../src/profile/limits.ts';
 import { profileText } from '../../src/profile/text.ts';
 import { timeColumns } from '../../src/profile/times.ts';
 import { threadOf } from '../helpers/profiles.ts';
+import type { MachineLimits, Rates } from '../../src/profile/rates.ts';
 
 const rates: Rates = {
   readBytes: 10e9,

@@ -7,8 +7,6 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
 import { fold, wholeTable } from '../../src/tables/fold.ts';
-import type { Reducer } from '../../src/tables/reduce.ts';
-import type { TableSpec } from '../../src/tables/table.ts';
 import { addPayload } from '../../src/tables/wire/apply.ts';
 import { packLog } from '../../src/tables/wire/values.ts';
 import { denseRow, runCluster, tableOf, tryCluster } from '../helpers/cluster.ts';
@@ -16,6 +14,7 @@ import { programOf, request, withHost } from '../helpers/hosts.ts';
 import { anyNumbers, openBench, randomLog, readTable } from '../helpers/wire.ts';
 import { newCell, takeIn } from '../oracle/reducers.ts';
 import { incsOf, program, shape } from '../programs/reducing-program.ts';
+import type { TableSpec, Reducer } from '../../src/tables/types.ts';
 
 const clocks = 9;
 const reducers: readonly Reducer[] = [

@@ -1,10 +1,10 @@
 // Warnings about a score: no better than chance, a column that leaks the label, or a split that flatters the model.
 import { shellText } from '../../base/format.ts';
 import { printable } from '../../base/printable.ts';
-import type { Unseen } from '../../jobs/unseen.ts';
 import { isLikeGuess } from '../../judging/margins.ts';
 import type { ClassReport, NumberReport, Report } from '../../judging/report.ts';
 import { countText, headline, rowsText } from '../../judging/words.ts';
+import type { Unseen } from '../../jobs/unseen-types.ts';
 
 export type Doubt = {
   /** Whole sentences. */

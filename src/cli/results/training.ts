@@ -13,7 +13,6 @@ import { printable } from '../../base/printable.ts';
 import { isProgramPath } from '../../base/program-path.ts';
 import type { InputOptions, TrainDone, TrainJob } from '../../jobs/job.ts';
 import type { Learnt } from '../../jobs/learnt.ts';
-import type { Unseen } from '../../jobs/unseen.ts';
 import type { Stall } from '../../models/contract/options.ts';
 import { isSign, metricName, settings } from '../../watch/reading/progress.ts';
 import { wrapped, type Look, block, metricRows } from './aligned.ts';
@@ -24,6 +23,7 @@ import { reportText, targetsText } from './report.ts';
 import { clustersText } from './clusters.ts';
 import { factorsText } from './factors.ts';
 import { topicsText } from './topics.ts';
+import type { Unseen } from '../../jobs/unseen-types.ts';
 
 /** The request that ended the training early, and the last pass. */
 function stoppedText({ stoppedEarly, passes }: TrainDone): string {

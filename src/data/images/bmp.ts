@@ -1,5 +1,5 @@
 // Decodes BMP files.
-import type { Pixels } from './decode.ts';
+import type { Pixels } from './pixels.ts';
 
 const [PLAIN, MASKS, ALPHA_MASKS] = [0, 3, 6];
 

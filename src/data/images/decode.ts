@@ -5,13 +5,7 @@ import { jpegModule, openJpeg, openWebp, webpModule } from './codecs.ts';
 import { decodeGif } from './gif.ts';
 import { formatOf, WIDE_BITS, type ImageFormat } from './header.ts';
 import { decodeTiff } from './tiff.ts';
-
-/** RGBA, four values per pixel, each from 0 to the maximum of the array's element type. */
-export type Pixels = {
-  readonly width: number;
-  readonly height: number;
-  readonly data: Uint8Array | Uint16Array;
-};
+import type { Pixels } from './pixels.ts';
 
 /** A decoder of libjpeg or libwebp, compiled to WebAssembly. */
 type Codec = { decode(bytes: Uint8Array, ...turned: readonly boolean[]): Pixels | null };

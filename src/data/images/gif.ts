@@ -1,7 +1,7 @@
 // Decodes GIF files. Only the first frame of an animation is read.
-import type { Pixels } from './decode.ts';
 import { gifColourBytes } from './header.ts';
 import { unpackLzw } from './lzw.ts';
+import type { Pixels } from './pixels.ts';
 
 const [IMAGE, EXTENSION, CONTROL] = [0x2c, 0x21, 0xf9];
 /** First row and row step of each interlacing pass, in file order. */

@@ -4,9 +4,9 @@ import type { ImageShape } from '../dataset.ts';
 import { addProgress, isCancelled } from '../parse/stream.ts';
 import type { LoaderThread } from '../parse/thread.ts';
 import type { DecodeTask, MeasureTask } from '../tasks.ts';
-import type { Pixels } from './decode.ts';
 import { shapeOfImage } from './header.ts';
 import { headOf, withBytes, type ByteSource, type Bytes } from '../bytes.ts';
+import type { Pixels } from './pixels.ts';
 
 /** Most files have their size in their first kilobytes. */
 const HEAD_BYTES = 4096;

@@ -1,9 +1,9 @@
 // Decodes TIFF files: grey, RGB or palette, up to 16 bits, in strips or tiles. Only the first image is read.
 import { inflateSync } from 'node:zlib';
 import { limits } from '../../base/limits.ts';
-import type { Pixels } from './decode.ts';
 import { unpackLzw } from './lzw.ts';
 import { tagsOf, type Tags } from './header.ts';
+import type { Pixels } from './pixels.ts';
 
 /** Maximum number of samples in an image, strip or tile. */
 const cellsMax = 8 * limits.imagePixelsMax;

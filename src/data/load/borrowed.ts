@@ -5,8 +5,7 @@ import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { World } from '../../base/world.ts';
 import { openScratchFiles } from '../open/scratch.ts';
-import type { RemoteFile } from '../remote/file.ts';
-import { placeAt, type RemoteFiles } from '../remote/address.ts';
+import { placeAt, type RemoteFiles, type RemoteFile } from '../remote/address.ts';
 import type { LoaderTask } from '../tasks.ts';
 
 const LINE_FEED = 10;

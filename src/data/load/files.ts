@@ -26,8 +26,8 @@ import type { Rules } from '../parse/rules.ts';
 import { sizeOf } from './borrowed.ts';
 import type { Session } from './session.ts';
 import { sumOf, upTo } from '../lists.ts';
-import { askShared, isBroken } from './shares.ts';
 import { renew } from '../open/oddities.ts';
+import { askShared, isBroken } from './shared-tasks.ts';
 
 /** A file, the rules for its lines, and the destination of its values. */
 export type FilePlan = {

@@ -6,10 +6,10 @@ import { code, type Violation } from './codes.ts';
 import { call, LABEL_ENTRIES, LABEL_ENTRY_BYTES, type LoaderThread } from './thread.ts';
 import type { KernelName, NamedArguments } from '../../memory/signatures.ts';
 import type { Labels, ParseResult, ParseTask, Piece } from '../tasks.ts';
-import type { Profile } from './profile.ts';
 import { denseBlock } from '../dataset.ts';
 import { readAddress } from '../../memory/address.ts';
 import { readerArguments } from '../../memory/reader-arguments.ts';
+import type { Profile } from './chunk-profile.ts';
 
 /** The mutable result of a parse task in progress. */
 export type Progress = { -readonly [Field in keyof ParseResult]: ParseResult[Field] } & {

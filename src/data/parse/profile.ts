@@ -6,6 +6,7 @@ import type { ChunkProfile, Piece } from '../tasks.ts';
 import { emptyPiece, textAt, advance, runKernel, type Lines } from './kernel.ts';
 import type { ProfileRules } from './rules.ts';
 import { outputs, type LoaderThread } from './thread.ts';
+import type { Profile } from './chunk-profile.ts';
 
 /** These sizes must match assembly/parse/profile.ts. */
 const TEXTS_BYTES = 64 + 65_536 * 4;
@@ -20,11 +21,6 @@ const TASKS_MIN = 8;
 const TEXT_TIMES = 8;
 /** Maximum total size of all results. */
 const ANSWERS_BYTES = 256 * 2 ** 20;
-
-/** The facts of a task so far. */
-export type Profile = Pick<ChunkProfile, 'facts' | 'odds'> & {
-  readonly told: Pick<ChunkProfile, 'texts' | 'places'>[];
-};
 
 /** Number of chunks per task. Wide tables get more, because each task's result is large. */
 export function chunksTogether(bytes: number, chunkBytes: number, fields: number): number {

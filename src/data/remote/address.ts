@@ -2,7 +2,13 @@
 // removed from everything that is shown or written.
 import { resolve } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
-import type { RemoteFile } from './file.ts';
+import type { ScratchFile } from '../open/scratch.ts';
+
+export type RemoteFile = ScratchFile & {
+  readonly bytes: number;
+  /** Returns when the bytes [first, last) are in the file. @throws ERR_DATA, ERR_LIMIT, ERR_ABORTED */
+  bring(first: number, last: number): Promise<void>;
+};
 
 /** Files at addresses, by their names in messages. */
 export type RemoteFiles = ReadonlyMap<string, RemoteFile>;

@@ -14,12 +14,7 @@ import type { Connection, Reply } from './connection.ts';
 import type { Patience } from './patience.ts';
 import { damageOf } from '../open/refused.ts';
 import { assertBounded } from '../open/packed/bound.ts';
-
-export type RemoteFile = ScratchFile & {
-  readonly bytes: number;
-  /** Returns when the bytes [first, last) are in the file. @throws ERR_DATA, ERR_LIMIT, ERR_ABORTED */
-  bring(first: number, last: number): Promise<void>;
-};
+import type { RemoteFile } from './address.ts';
 
 /** The offset at which a response body starts, and the size of the whole file if the server reports it. */
 type Extent = { readonly first: number; readonly bytes: number | undefined };

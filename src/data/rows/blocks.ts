@@ -9,16 +9,7 @@ import type { Range } from '../../base/ranges.ts';
 import type { Samples } from '../dataset.ts';
 import { openRowsAt, type Tools } from './directory.ts';
 import { openFileBlocks } from './file-blocks.ts';
-
-/** Rows [first, last) of the data set. `directory`: address of the first row's directory entry. */
-export type RowBlock = Range & { readonly directory: number };
-
-export type BlockSource = {
-  readonly count: number;
-  /** Brings block i into memory, until it is released. */
-  lease(i: number): RowBlock;
-  release(i: number): void;
-};
+import type { RowBlock, BlockSource } from './block-source.ts';
 
 export type RowReader = {
   /** Rows per kernel call. */

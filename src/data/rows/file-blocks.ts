@@ -11,11 +11,11 @@ import { byteOf, isInFile } from '../spill/places.ts';
 import { cutSamples } from './cut.ts';
 import { openRowsAt, storageCode, type Tools } from './directory.ts';
 import { openRooms, spare, type Room } from './rooms.ts';
-import type { BlockSource } from './blocks.ts';
 import type { Arena } from '../../memory/arena.ts';
 import { mostOf } from '../lists.ts';
 import { modelArguments } from '../../memory/model-arguments.ts';
 import { callsBy } from '../../memory/named.ts';
+import type { BlockSource } from './block-source.ts';
 
 const call = callsBy(modelArguments);
 

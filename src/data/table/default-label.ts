@@ -3,7 +3,7 @@
 //     tenure  churn  customer_id      churn, since the last column names the rows
 //     rooms   price  notes            price, since the last column has free text
 import { plainRange, type ColumnFacts } from './facts.ts';
-import { CATEGORIES, judgeColumn, type Habits, type Judgement } from './judge.ts';
+import { CATEGORIES, judgeColumn } from './judge.ts';
 import {
   answerRank,
   hasAnswerWord,
@@ -23,6 +23,7 @@ import type { TableOptions, LoadedSamples, SamplesOptions } from '../load/sample
 import type { CsvShape, Probe } from '../probe/shapes.ts';
 import type { LabelChoice } from '../dataset.ts';
 import { findColumn, namedColumns } from './find-columns.ts';
+import type { Habits, Judgement } from './judgement.ts';
 
 export type DefaultLabel = {
   readonly column: ColumnFacts | undefined;

@@ -4,10 +4,11 @@ import type { Parsed } from '../load/files.ts';
 import { quoted } from '../parse/codes.ts';
 import type { UnreadCells } from '../tasks.ts';
 import { nameOf, reference } from './names.ts';
-import { recordsOf, type FilePlacing } from './plan.ts';
+import { recordsOf } from './plan.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';
 import { plainRange, type ColumnFacts } from './facts.ts';
 import type { FeatureColumn } from './schema.ts';
+import type { FilePlacing } from './placing.ts';
 
 /** A feature with the statistics of its parsed values, and the cells that could not be read. */
 export type Tallied = Record<'sum' | 'count' | 'least' | 'largest', number> & {

@@ -3,14 +3,14 @@
 import { amountIn } from '../cells/amounts.ts';
 import { western } from '../cells/western.ts';
 import type { ColumnFacts } from './facts.ts';
-import type { Habits } from './judge.ts';
 import { nameOf } from './names.ts';
 import { asComma, asPoint } from './numbers.ts';
 import { formOf, type CellForm, type FeatureColumn, type Schema } from './schema.ts';
 import type { TableOptions } from '../load/sample-options.ts';
-import type { FilePlacing } from './plan.ts';
 import type { Probe } from '../probe/shapes.ts';
 import { errorAt, quoted } from '../parse/codes.ts';
+import type { Habits } from './judgement.ts';
+import type { FilePlacing } from './placing.ts';
 
 type LaterFile = {
   readonly schema: Schema;

@@ -17,7 +17,7 @@ import { lacksLabel } from '../missing.ts';
 import type { Probe, Probes } from '../probe/shapes.ts';
 import type { Step } from '../tasks.ts';
 import { cellDoubts, dateNotes, rowDoubts, tallied } from './doubts.ts';
-import { knownTexts, PLAN_CELLS, planCells, type FilePlacing } from './plan.ts';
+import { knownTexts, PLAN_CELLS, planCells } from './plan.ts';
 import { columnNames, type Schema } from './schema.ts';
 import { plansOf, shapeOf } from './profile.ts';
 import { adopt, study, type Studied } from './study.ts';
@@ -27,6 +27,7 @@ import type { LoadedSamples, SamplesOptions } from '../load/sample-options.ts';
 import type { TableRules } from '../parse/rules.ts';
 import { placeIntegers, sumOf } from '../lists.ts';
 import { plainSamples } from '../dataset.ts';
+import type { FilePlacing } from './placing.ts';
 
 /** Fills missing cells with the mean of their column. In columns without a mean the cells stay missing. */
 async function fillCells(

@@ -7,8 +7,8 @@ import { ofOwnRows } from '../load/shares.ts';
 import { SUBTOTAL } from '../probe/below.ts';
 import { distinctNumbers, numberRange, type ColumnFacts } from './facts.ts';
 import { nameOf } from './names.ts';
-import type { FilePlacing, LabelPlan } from './plan.ts';
 import { sumOf } from '../lists.ts';
+import type { FilePlacing, LabelPlan } from './placing.ts';
 
 /** With this few distinct numbers, one may be the sum of the others by chance. */
 const DISTINCT = 10;

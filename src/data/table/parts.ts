@@ -11,10 +11,8 @@ import { readerOf } from '../cells/read.ts';
 import { western } from '../cells/western.ts';
 import { writtenDate } from '../cells/written-dates.ts';
 import { plainRange, type ColumnFacts } from './facts.ts';
-import type { Judged, Judgement } from './judge.ts';
 import { isIdName } from './names.ts';
 import { enough, present } from './numbers.ts';
-import type { FilePlacing } from './plan.ts';
 import {
   dateColumn,
   placeOf,
@@ -25,6 +23,8 @@ import {
   type Schema,
 } from './schema.ts';
 import { countUp } from '../lists.ts';
+import type { Judged, Judgement } from './judgement.ts';
+import type { FilePlacing } from './placing.ts';
 
 const weekdays = ['Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday', 'Sunday'];
 export const months = [

@@ -7,7 +7,6 @@ import type { CsvShape, Probe } from '../probe/shapes.ts';
 import type { KnownTask } from '../tasks.ts';
 import { numberRange, type ColumnFacts } from './facts.ts';
 import { MISSING, knownCodes, knownTask, type KnownText } from './codes.ts';
-import type { Habits, Judgement } from './judge.ts';
 import { besideDate, featuresOfParts } from './parts.ts';
 import { leftOutText } from './reasons.ts';
 import {
@@ -24,7 +23,10 @@ import {
 import { truthValues } from '../../base/truths.ts';
 import type { SamplesOptions, TableOptions } from '../load/sample-options.ts';
 import { upTo } from '../lists.ts';
-import type { Examined } from './study.ts';
+import type { Habits, Judgement } from './judgement.ts';
+import type { FilePlacing } from './placing.ts';
+
+export type { FilePlacing, LabelPlan, Numbering } from './placing.ts';
 
 /** Operations of assembly/parse/table.ts. */
 const operation = {
@@ -41,42 +43,6 @@ const operation = {
   row: 10,
 } as const;
 export const PLAN_CELLS = 8;
-
-/** Maps the entries of a word table to the words of a column (src/data/corpus). `table` and `map` are addresses. */
-export type Numbering = { readonly table: number; readonly map: number; readonly shift: number };
-
-export type LabelPlan = {
-  readonly at: number;
-  readonly kind: 'class' | 'number';
-  /** Form of the numbers, if numbers are predicted. */
-  readonly form: CellForm;
-  /** Texts such as NA are classes too, not missing values. */
-  readonly everyText: boolean;
-};
-
-/** Where a schema's features are in a file, and how their cells are read. */
-export type FilePlacing = {
-  readonly features: readonly {
-    readonly feature: FeatureColumn;
-    readonly field: number;
-    /** Rows without a value of this feature are left out. */
-    readonly needed?: boolean;
-  }[];
-  readonly label?: LabelPlan | undefined;
-  readonly habits: Habits;
-  /** The word table of each text column, by field. */
-  readonly lexicons?: ReadonlyMap<number, Numbering>;
-  /** A column that names the rows, and one that names their groups; −1: none. */
-  readonly id?: number;
-  readonly group?: number;
-  /** Codes that stand for missing values in any column. */
-  readonly codes: readonly string[];
-  /** By field, texts that mark a line to drop (odd-rows.ts): `noLabels` in target columns, `noRows` in any column. */
-  readonly noLabels?: ReadonlyMap<number, readonly string[]>;
-  readonly noRows?: ReadonlyMap<number, readonly string[]>;
-  /** By field, the distinct texts of columns that are parsed in TypeScript. */
-  readonly texts: ReadonlyMap<number, readonly string[]>;
-};
 
 /** Maximum categories of a coded column, so that the codes and a marker for missing cells fit a byte. */
 const CODES = 254;
@@ -155,6 +121,15 @@ function featuresOf(
   if (feature.kind !== 'date') return [feature];
   return [feature, ...besideDate(feature, column, { coded, others })];
 }
+
+/** The findings about a table that its schema is built from. */
+type Examined = {
+  readonly columns: readonly ColumnFacts[];
+  readonly judged: ReadonlyMap<number, Judgement>;
+  readonly label: ColumnFacts | undefined;
+  readonly habits: Habits;
+  readonly targets: readonly number[];
+};
 
 /** The schema of a training set. @throws ERR_DATA when no column is left to learn from. */
 export function buildSchema(

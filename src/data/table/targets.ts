@@ -11,12 +11,13 @@ import { classNames } from '../load/classes.ts';
 import { isNumber } from '../probe/cells.ts';
 import type { ColumnFacts } from './facts.ts';
 import { findColumn, type Named } from './find-columns.ts';
-import { CATEGORIES_MAX, type Habits } from './judge.ts';
+import { CATEGORIES_MAX } from './judge.ts';
 import { nameOf } from './names.ts';
 import { judgeNumber } from './numbers.ts';
 import { placeOf, widthOf, type FeatureColumn, type Schema, type TargetColumn } from './schema.ts';
 import type { LoadedSamples, SamplesOptions, KindOf } from '../load/sample-options.ts';
 import { changeBlocks } from '../rows/file-blocks.ts';
+import type { Habits } from './judgement.ts';
 
 /** Field indices of the targets, in the order they are named; empty for a single target. @throws ERR_CONFIG */
 export function fieldsOf(

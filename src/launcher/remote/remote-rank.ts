@@ -3,12 +3,12 @@ import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import type { Fault } from '../../base/errors.ts';
 import type { ToHost } from '../channel.ts';
 import { howEnded, LastWords } from '../last-words.ts';
-import type { RankEnd } from '../launcher-machine.ts';
 import { endChild, lastWordsMs, onExit, passOn } from '../rank-process.ts';
 import type { RankListener, RankProcess } from '../rank-process.ts';
 import { encodeFrame, FrameReader } from './frames.ts';
 import { helloMark, type FromRelay, type Hello, type ToRelay } from './protocol.ts';
 import { nodeFault, noSshFault, sshCommand, sshFault } from './ssh.ts';
+import type { RankEnd } from '../guardian-machine.ts';
 
 export type RemoteOptions = {
   readonly ssh: readonly string[];

@@ -13,14 +13,14 @@ import {
   type NumberCurves,
 } from '../../judging/curves.ts';
 import { openNumberJudge, type NumberJudge } from '../../judging/numbers.ts';
-import { decide, type OperatingPoint } from '../../judging/operating-point.ts';
+import { decide } from '../../judging/operating-point.ts';
 import {
   metricsIn,
   type ClassReport,
   type NumberReport,
   type Report,
 } from '../../judging/report.ts';
-import { wantedIn } from '../../judging/wanted.ts';
+import { wantedIn, type OperatingPoint } from '../../judging/wanted.ts';
 import { meansOf } from '../../judging/worth.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { Model, Session, TrainedModel } from './model.ts';

@@ -36,14 +36,7 @@ import {
 } from './options.ts';
 import { netTrain } from './program.ts';
 import { placeScaling, targetsOf } from './scaling.ts';
-import {
-  numbered,
-  outputsOf,
-  placeTargets,
-  separateNets,
-  taskOfTarget,
-  type SeveralTargets,
-} from './several.ts';
+import { numbered, outputsOf, placeTargets, separateNets, taskOfTarget } from './several.ts';
 import { kernelsFor } from './own-kernels.ts';
 import { roomsFor } from './rooms.ts';
 import { evaluateNet } from './predict.ts';
@@ -52,6 +45,7 @@ import { tellSaved, withFactors } from './sending.ts';
 import { passClocks, stepsOf, tableOf, type NetOptions } from './state.ts';
 import { lossIn, netIn, type NetFacts } from './stored.ts';
 import { firstRows, takeWeights } from './tensors.ts';
+import type { SeveralTargets } from './loss.ts';
 
 type Request = TrainRequest<Samples, Values>;
 

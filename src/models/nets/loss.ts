@@ -2,7 +2,15 @@
 import type { Kernels } from '../../memory/signatures.ts';
 import { padded, type Net } from './network.ts';
 import { placeIn, type Part } from './rooms.ts';
-import type { SeveralTargets } from './several.ts';
+
+/** Targets as kernels read them: assembly/nets/losses.ts. */
+export type SeveralTargets = {
+  readonly count: number;
+  readonly sizes: number;
+  readonly place: number;
+  /** Mean and standard deviation of each target's numbers, which are trained as (y − mean) / deviation. */
+  readonly scales: readonly { readonly mean: number; readonly deviation: number }[];
+};
 
 export const losses = ['softmax', 'logistic', 'squared', 'huber'] as const;
 

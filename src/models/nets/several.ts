@@ -9,15 +9,7 @@ import type { OneOf } from '../contract/targets.ts';
 import { rowsHere } from '../rows.ts';
 import { targetsOf } from './scaling.ts';
 import { netIn, numbersOf, type NetFacts } from './stored.ts';
-
-/** Targets as kernels read them: assembly/nets/losses.ts. */
-export type SeveralTargets = {
-  readonly count: number;
-  readonly sizes: number;
-  readonly place: number;
-  /** Mean and standard deviation of each target's numbers, which are trained as (y − mean) / deviation. */
-  readonly scales: readonly { readonly mean: number; readonly deviation: number }[];
-};
+import type { SeveralTargets } from './loss.ts';
 
 export const taskOfTarget = ({ labels }: Target) =>
   labels === 'number' ? ('regression' as const) : ('classification' as const);

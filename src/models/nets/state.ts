@@ -25,7 +25,6 @@ import { padded, tableBytes, tableRows, type Layer, type Net } from './network.t
 import { slotsOf, type OptimizerOptions, type Steps } from './optimizer.ts';
 import { openTools, takingFrom, type SparseRows, type Tools } from './pass.ts';
 import { groupsOf, pieceRows, roomsFor, rowsAtOnce, type Part, type Rooms } from './rooms.ts';
-import { keptBytes } from './stop-by.ts';
 import { packRows, panelsOf, type Weights } from './weights.ts';
 
 export type NetOptions = OptimizerOptions &
@@ -340,3 +339,10 @@ export function placeRows(
   kernels.net_rows(...rows, means, scales, rowBytes, at, state.tools.row);
   return {};
 }
+
+export const outputBytes = ({ net }: Pick<NetOptions, 'net'>): number =>
+  net.layers.at(-1)!.units * 4;
+
+/** Bytes of the buffer for the outputs of all rows on this host. */
+const keptBytes = (data: Samples, options: NetOptions): number =>
+  options.stopBy === undefined ? 0 : rowsHere(data) * outputBytes(options);

@@ -3,15 +3,8 @@
 // loss of the pass.
 import type { Samples } from '../../data/dataset.ts';
 import { labelsAt, worthAt } from '../contract/held-out.ts';
-import { rowsHere } from '../rows.ts';
 import { lossRow, lossTable, unitsOf } from './pass-loss.ts';
-import { costsAt, judgedRange, type NetOptions, type Working } from './state.ts';
-
-const outputBytes = ({ net }: Pick<NetOptions, 'net'>): number => net.layers.at(-1)!.units * 4;
-
-/** Bytes of the buffer for the outputs of all rows on this host. */
-export const keptBytes = (data: Samples, options: NetOptions): number =>
-  options.stopBy === undefined ? 0 : rowsHere(data) * outputBytes(options);
+import { costsAt, judgedRange, type Working, outputBytes } from './state.ts';
 
 /** Address of the outputs of the row at `directory`. */
 const keptAt = (working: Working, directory: number): number =>

@@ -6,7 +6,6 @@
 import { SystemError } from '../../base/errors.ts';
 import type { Tensors } from '../../data/tensors.ts';
 import { isLogarithmic, type NumberLoss } from '../../judging/losses.ts';
-import type { OperatingPoint } from '../../judging/operating-point.ts';
 import type { TrainedModel } from '../contract/model.ts';
 import { uncalibrated } from '../linear/svm/calibrated.ts';
 import type { TreeValues } from '../trees/one-row.ts';
@@ -15,6 +14,7 @@ import { openColumns, type ColumnFacts, type Columns } from './columns.ts';
 import { tensor, writeFile } from './file.ts';
 import { openGraph, type Graph } from './graph.ts';
 import { sumTrees } from './trees.ts';
+import type { OperatingPoint } from '../../judging/wanted.ts';
 
 type Find = Pick<Tensors, 'floats' | 'integers'>;
 

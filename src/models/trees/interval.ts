@@ -3,16 +3,21 @@
 //   boosting   has separate quantile trees for the low and the high end: tensors low.nodes, high.nodes, …
 //   a forest   stores in each leaf the label of one random out-of-bag row (tensor `samples`). The leaves that a row
 //              reaches then give a sample of its label's distribution (after Meinshausen 2006)
-import type { TreesFacts } from './stored.ts';
 import { f32Max } from '../../base/floats.ts';
 
 /** The trees that predict one end of the interval. */
-export type End = Pick<TreesFacts, 'trees' | 'offset'>;
+export type End = { readonly trees: number; readonly offset: number };
 export type Interval = {
   /** Probability that the interval contains a new row's true value, in percent. */
   readonly percent: number;
   /** Trees of the two ends, for boosting. */
   readonly ends?: { readonly low: End; readonly high: End };
+};
+/** The facts of a model (stored.ts) that this file reads or drops. */
+type WithInterval = End & {
+  readonly interval?: Interval;
+  readonly exposure?: number;
+  readonly loss?: unknown;
 };
 
 export const sides = ['low', 'high'] as const;
@@ -21,7 +26,7 @@ export type Side = (typeof sides)[number];
 /** Name of a tensor of one end. */
 export const tensorOf = (side: Side, name: string) => `${side}.${name}`;
 
-export function endFacts<Facts extends TreesFacts>(
+export function endFacts<Facts extends WithInterval>(
   { interval: { ends } = { percent: 0 }, exposure: _, loss: __, ...facts }: Facts,
   side: Side,
 ) {
@@ -29,7 +34,7 @@ export function endFacts<Facts extends TreesFacts>(
 }
 
 /** Facts of a model that returns the value of each tree instead of their mean. */
-export const sampleFacts = <Facts extends TreesFacts>({ interval: _, ...facts }: Facts) => {
+export const sampleFacts = <Facts extends WithInterval>({ interval: _, ...facts }: Facts) => {
   return { ...facts, outputs: facts.trees, link: 'sum' } as const;
 };
 

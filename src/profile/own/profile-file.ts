@@ -10,7 +10,8 @@ import { openKernels, type Compiled } from './compiler.ts';
 import { declaredBy } from './declared.ts';
 import { openMachineCode } from './machine-code.ts';
 import { argumentsOf, type OwnKernel } from './notes.ts';
-import { ownEvent, ownText, type Shown } from './report.ts';
+import { ownEvent, ownText } from './report.ts';
+import type { Shown } from './shown.ts';
 
 const plainSuffix = '_plain';
 

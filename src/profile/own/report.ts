@@ -7,22 +7,10 @@ import type { Outside } from '../../wasm/facts.ts';
 import { isSlow } from '../../wasm/opcodes.ts';
 import { hintsFor, type Hint, type HotLoop } from './hints.ts';
 import { numbersOf } from './inputs.ts';
-import type { MachineCode } from './machine-code.ts';
 import type { OwnProfile, OwnSize, SiteFacts } from './measure.ts';
 import type { OwnKernel } from './notes.ts';
 import { lineKey, sourceLines, sourceTable } from './source-table.ts';
-
-export type Shown = {
-  readonly kernel: OwnKernel;
-  readonly profile: OwnProfile;
-  /** Lines of its source files, by the names in the source map. */
-  readonly sources: ReadonlyMap<string, readonly string[]>;
-  /** Name of the kernel that its results and times are compared with. */
-  readonly reference: string | undefined;
-  /** Machine code by `source:line`; undefined if this Node.js does not print it. */
-  readonly machine: ReadonlyMap<string, MachineCode> | undefined;
-  readonly columns: number;
-};
+import type { Shown } from './shown.ts';
 
 /** Innermost loops with their measurements. */
 function hotLoops({ sites, accesses, chains, rounds }: OwnProfile): HotLoop[] {

@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 import type { Share } from './lines.ts';
 import type { MachineCode } from './machine-code.ts';
 import type { SiteFacts } from './measure.ts';
-import type { Shown } from './report.ts';
+import type { Shown } from './shown.ts';
 
 export type SourceLine = Pick<SiteFacts, 'source' | 'line' | 'names'> & Share;
 

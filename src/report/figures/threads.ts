@@ -3,8 +3,8 @@
 import { barChart } from '../chart/bars.ts';
 import { seedsText, words, type Datum, type Drawn, type Extent, type Figure } from '../figure.ts';
 import { doneOf, type Results, type Run } from '../run.ts';
-import type { Rates } from '../../profile/limits.ts';
 import { spreadOf, spreadText } from '../spread.ts';
+import type { Rates } from '../../profile/rates.ts';
 
 /** Each job runs for a second or more, since threads take 0.1 s to start. */
 const jobsOf = ({ quick, data }: Extent) =>

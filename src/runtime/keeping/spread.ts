@@ -1,9 +1,10 @@
 // Stores spread state within a small state by concatenating its pieces. All pieces are on this host at that time.
 import type { Arena } from '../../memory/arena.ts';
-import type { Kept, PieceSizes } from '../../program/passes.ts';
+import type { Kept } from '../../program/passes.ts';
 import type { RunPlan } from '../plan.ts';
 import { openSpread } from '../spaces.ts';
 import { unfit } from './places.ts';
+import type { PieceSizes } from '../../program/pass-state.ts';
 
 const totalOf = (sizes: readonly number[]) => sizes.reduce((sum, bytes) => sum + bytes, 0);
 

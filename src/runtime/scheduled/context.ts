@@ -3,7 +3,6 @@
 import { resumePrng, type Prng } from '../../base/prng.ts';
 import { pushPrng } from '../../base/push-prng.ts';
 import { atOnce } from '../../program/module.ts';
-import type { PiecesOf, Plain } from '../../program/passes.ts';
 import type { ScheduleContext } from '../../program/program.ts';
 import { openBounds } from '../bounds.ts';
 import { makeContext, schedulerStream, type Stage } from '../context.ts';
@@ -14,6 +13,7 @@ import { openSharing, type OpenSharing } from '../sharing.ts';
 import { openChanges } from './changes.ts';
 import type { Heard } from './mailboxes.ts';
 import { openWatch } from './watch.ts';
+import type { PiecesOf, Plain } from '../../program/pass-state.ts';
 
 /** Random generators of the clocks in flight: `pull` continues the sequence of `schedule`. */
 function openRandomness(seed: number) {

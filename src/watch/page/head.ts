@@ -4,10 +4,11 @@ import type { BeginLine } from '../log-line.ts';
 import { settingsOf } from '../reading/compare.ts';
 import { leftOf } from '../reading/pace.ts';
 import type { Run } from '../reading/run.ts';
-import { verdictOf, type Sentence, type Silence, type Verdict } from '../reading/verdict.ts';
+import { verdictOf, type Silence, type Verdict } from '../reading/verdict.ts';
 import { bytes, duration, fileName, whole } from '../reading/words.ts';
 import { h } from '../../base/page/dom.ts';
 import { fill } from './panel.ts';
+import type { Sentence } from '../reading/sentence.ts';
 
 const stateNames: Readonly<Record<Verdict['state'], string>> = {
   loading: 'reading data',

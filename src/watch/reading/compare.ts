@@ -3,8 +3,8 @@ import type { BeginLine } from '../log-line.ts';
 import { isBetterHigh, metricName, metricsOf } from './progress.ts';
 import { scoresOf, scoreText } from './result.ts';
 import type { Run } from './run.ts';
-import type { Sentence } from './verdict.ts';
 import { duration, fileName, share, short } from './words.ts';
+import type { Sentence } from './sentence.ts';
 
 type Named = { readonly name: string; readonly run: Run };
 

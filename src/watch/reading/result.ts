@@ -2,8 +2,8 @@
 import { headline, unbroken } from '../../judging/words.ts';
 import { isBetterHigh, isBetterLow, isSign, metricName, settings } from './progress.ts';
 import type { Run } from './run.ts';
-import type { Sentence } from './verdict.ts';
 import { short } from './words.ts';
+import type { Sentence } from './sentence.ts';
 
 /** Describes the rows that a metric was computed on. */
 function rowsOf(name: string): string {

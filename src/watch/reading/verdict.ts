@@ -7,11 +7,7 @@ import { resultSentence } from './result.ts';
 import type { HostTrack, Run } from './run.ts';
 import { notable, suspectOf, type Suspect } from './suspect.ts';
 import { bytes, duration, fileName, share, short, whole } from './words.ts';
-
-/** Style of highlighted text. */
-type Tone = 'good' | 'bad' | 'slow';
-type Part = string | { readonly text: string; readonly tone: Tone };
-export type Sentence = readonly Part[];
+import type { Part, Sentence } from './sentence.ts';
 
 export type Verdict = {
   /** Quality of the model. */

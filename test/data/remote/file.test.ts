@@ -9,8 +9,9 @@ import { limits } from '../../../src/base/limits.ts';
 import { openScratchFiles } from '../../../src/data/open/scratch.ts';
 import { openConnection } from '../../../src/data/remote/connection.ts';
 import type { Times } from '../../../src/data/remote/patience.ts';
-import { openRemoteFile, type RemoteFile } from '../../../src/data/remote/file.ts';
+import { openRemoteFile } from '../../../src/data/remote/file.ts';
 import { serveFiles, type Fault, type FileServer } from '../../helpers/file-server.ts';
+import type { RemoteFile } from '../../../src/data/remote/address.ts';
 
 const part = limits.remotePartBytes;
 const quick = { ...limits, remotePauseMinMs: 1, remotePauseMaxMs: 4 };

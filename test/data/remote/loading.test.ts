@@ -6,7 +6,6 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { soloWorld } from '../../../src/base/world.ts';
 import { openFiles } from '../../../src/data/load/borrowed.ts';
-import type { RemoteFile } from '../../../src/data/remote/file.ts';
 import { openRemoteFiles } from '../../../src/data/remote/files.ts';
 import { CONTROL_BYTES } from '../../../src/data/tasks.ts';
 import { idxFile } from '../../helpers/data-oracle.ts';
@@ -14,6 +13,7 @@ import { ARRAY, MTX } from '../../helpers/data-violations.ts';
 import { serveFiles } from '../../helpers/file-server.ts';
 import { gzipMembers, put, ratingsOf, samplesOf, withChunks } from '../../helpers/loading.ts';
 import { assertShares, closeShares, hostAt, loadShares, values } from '../../helpers/shares.ts';
+import type { RemoteFile } from '../../../src/data/remote/address.ts';
 
 test.after(closeShares);
 

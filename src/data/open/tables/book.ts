@@ -1,8 +1,8 @@
 // Reads the sheets of an xlsx workbook, an archive of XML files. Uses no Node APIs, because web pages run it too.
 import { limits } from '../../../base/limits.ts';
 import { shownBy, type Shown } from './formats.ts';
-import { createFiller, headerOf, type Merge } from './merged.ts';
-import { rowsOf, type Book, type Row } from './sheet.ts';
+import { createFiller, headerOf } from './merged.ts';
+import { rowsOf, type Book, type Row, type Merge } from './sheet.ts';
 import { attribute, tagsOf, unescaped, type Tag } from './xml.ts';
 
 export type Archive = {

@@ -4,13 +4,7 @@
 //     │      Q1      Q2     →
 //   North    1       2          North    1          2
 //     │      3       4          North    3          4
-import type { Row } from './sheet.ts';
-
-/** Inclusive ranges of rows (1-based) and columns (0-based). */
-export type Merge = {
-  readonly rows: readonly [number, number];
-  readonly columns: readonly [number, number];
-};
+import type { Row, Merge } from './sheet.ts';
 
 /** A header of one or more rows that contain merged cells. */
 export type Header = {

@@ -1,8 +1,13 @@
 // The cells of a sheet, row by row.
 import { SystemError } from '../../../base/errors.ts';
 import { shownAs, type Shown } from './formats.ts';
-import type { Merge } from './merged.ts';
 import { attribute, tagsOf, unescaped, type Tag } from './xml.ts';
+
+/** Inclusive ranges of rows (1-based) and columns (0-based). */
+export type Merge = {
+  readonly rows: readonly [number, number];
+  readonly columns: readonly [number, number];
+};
 
 /** Texts and styles that the cells of all sheets refer to. */
 export type Book = {

@@ -9,13 +9,7 @@ import { addColumns, dots } from '../shared/columns.ts';
 import type { Flow } from './flow.ts';
 import { auditLine } from './layout.ts';
 import { ask, rowsOf, type Problem } from './scheduler.ts';
-import type { PhaseWork } from './worker.ts';
-
-/** The first `fresh` of `count` variables are about to begin; the other variables are in flight. */
-export type Audit = { readonly count: number; readonly fresh: number };
-
-/** Correlation of each pair in flight, keyed by `pairOf`. It is Pearson's with an intercept, else the cosine. */
-export type Audited = ReadonlyMap<string, number>;
+import type { PhaseWork, Audit, Audited } from './phase.ts';
 
 export const pairOf = (j: number, k: number) => `${Math.min(j, k)} ${Math.max(j, k)}`;
 

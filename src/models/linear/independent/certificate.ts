@@ -12,7 +12,7 @@
 import type { Flow } from './flow.ts';
 import { cell } from './layout.ts';
 import { ask, rowsOf, sumCell, type Problem } from './scheduler.ts';
-import type { PhaseWork } from './worker.ts';
+import type { PhaseWork } from './phase.ts';
 
 export type Certificate = { readonly objective: number; readonly dual: number };
 type At = { readonly t: number; readonly s0: number; readonly s1: number };

@@ -8,7 +8,7 @@ import type { Flow } from './flow.ts';
 import { cell, isWeighted, path, results, traceRowsMax } from './layout.ts';
 import { ask, openProblem, rowsOf, sumCell, type Problem, type Scheduler } from './scheduler.ts';
 import { openSolve, solveAt, type Solve } from './solve.ts';
-import type { PhaseWork } from './worker.ts';
+import type { PhaseWork } from './phase.ts';
 
 /** Adds up the partitions' sums of each variable into `out`. */
 function foldSums({ ctx, shape }: Problem, out: string): void {

@@ -17,7 +17,8 @@ import { flowing } from './flow.ts';
 import { phasesBuffers, type PhasesOptions } from './layout.ts';
 import type { PhasesSchedule } from './scheduler.ts';
 import { solvePhases } from './path.ts';
-import { pushPhase, type PhasesState, type PhaseWork } from './worker.ts';
+import { pushPhase, type PhasesState } from './worker.ts';
+import type { PhaseWork } from './phase.ts';
 
 export const linearPhases = defineProgram<
   PhasesOptions,

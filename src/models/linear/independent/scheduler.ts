@@ -2,10 +2,9 @@
 import type { Samples } from '../../../data/dataset.ts';
 import type { ScheduleContext } from '../../../program/program.ts';
 import { sharesOf } from '../../phases.ts';
-import type { Audited } from './audit.ts';
 import type { Flow, FlowState } from './flow.ts';
 import { cellCount, phasesShape, type PhasesOptions, type PhasesShape } from './layout.ts';
-import type { PhaseStep, PhaseWork } from './worker.ts';
+import type { PhaseStep, PhaseWork, Audited } from './phase.ts';
 
 /** `audited`: with --audit, the correlations of the phase that is about to begin. */
 export type PhasesSchedule = FlowState<PhaseWork> & { audited?: Audited };

@@ -16,7 +16,7 @@ import { certify } from './certificate.ts';
 import type { Flow } from './flow.ts';
 import { cell, slotOf, trace, traceRowsMax } from './layout.ts';
 import { ask, rowsOf, send, type Problem } from './scheduler.ts';
-import type { PhaseWork } from './worker.ts';
+import type { PhaseWork } from './phase.ts';
 
 /** A phase in flight. Its sums are complete once `answers` work items have been pulled. */
 type Flight = Phase & { readonly answers: number; readonly offset: number };

@@ -6,7 +6,7 @@ import type { PushContext } from '../../../program/program.ts';
 import { carryOut } from '../../phases.ts';
 import { openRows, partitionRows } from '../../rows.ts';
 import { columnEntries, type Columns } from '../shared/column-file.ts';
-import { measurePairs, type Audit } from './audit.ts';
+import { measurePairs } from './audit.ts';
 import { addColumns, dots, moments, openColumns } from '../shared/columns.ts';
 import {
   auditLine,
@@ -18,6 +18,7 @@ import {
   type PhasesOptions,
 } from './layout.ts';
 import { call } from '../../call.ts';
+import type { Taken, Moments, At, PhaseStep, PhaseWork, Audit } from './phase.ts';
 
 /** One partition: its columns, and vectors over its rows. */
 type Part = {
@@ -38,27 +39,6 @@ type Part = {
 
 export type PhasesState = { readonly parts: Map<number, Part> };
 type PhasesContext = PushContext<PhasesOptions, PhasesState>;
-
-/** The phases whose changes are to be applied: from `from` to `to` − 1. */
-type Taken = { readonly from: number; readonly to: number };
-/** The first `fresh` of the `count` candidates are new: their products with all candidates are computed. */
-type Moments = { readonly count: number; readonly fresh: number };
-/** A point to measure: `t` is the offset of the scores; slopes are multiplied by s0 or s1, by the row's class. */
-type At = { readonly t: number; readonly s0: number; readonly s1: number };
-
-export type PhaseStep =
-  | { readonly kind: 'start' }
-  | { readonly kind: 'squares'; readonly mean: number }
-  | { readonly kind: 'reset' }
-  /** Computes the scores of the weights in `out`. */
-  | { readonly kind: 'begin' }
-  | ({ readonly kind: 'moments' } & Moments)
-  | ({ readonly kind: 'audit' } & Audit)
-  | ({ readonly kind: 'phase'; readonly phase: number; readonly t: number } & Taken)
-  | ({ readonly kind: 'measure' } & At & Taken)
-  | ({ readonly kind: 'gradient' } & At)
-  | { readonly kind: 'entropy'; readonly s: number };
-export type PhaseWork = PhaseStep & { readonly first: number; readonly last: number };
 
 const cellsOf = (ctx: PhasesContext, p: number) => ctx.buffer('cells') + p * cellCount * 8;
 const gradientOf = (ctx: PhasesContext, p: number) =>

@@ -4,7 +4,28 @@
 //
 // Scaling, products with matrices and concatenation keep this form, so a scaler in front of a model becomes a part of
 // its weights.
-import type { Ensemble } from './ensemble.ts';
+
+/** Contributions of a leaf to the scores, keyed by score index. */
+export type Leaf = ReadonlyMap<number, number>;
+
+export type Branch = {
+  readonly column: number;
+  /** The condition is true for numbers up to `most`, or only for `only`. */
+  readonly most?: number;
+  readonly only?: number;
+  /** Next node if the condition is true, and if it is false. */
+  readonly yes: number;
+  readonly no: number;
+  readonly missingYes: boolean;
+};
+
+export type Tree = {
+  readonly root: number;
+  readonly size: number;
+  readonly open: (node: number) => Leaf | Branch;
+};
+
+export type Ensemble = { readonly columns: readonly Column[]; readonly trees: readonly Tree[] };
 
 export type Source =
   /** An input column. `fill`: the number that replaces missing cells; `codes`: numbers that mean missing. */

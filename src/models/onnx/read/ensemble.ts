@@ -1,30 +1,8 @@
 // Reads the trees of ONNX's TreeEnsembleClassifier and TreeEnsembleRegressor. Their attributes are parallel lists: one
 // set with an element per node, and one with an element per contribution of a leaf to a score.
 import { neighbour } from '../../trees/foreign.ts';
-import type { Column } from './columns.ts';
 import type { Settings } from './file.ts';
-
-/** Contributions of a leaf to the scores, keyed by score index. */
-export type Leaf = ReadonlyMap<number, number>;
-
-export type Branch = {
-  readonly column: number;
-  /** The condition is true for numbers up to `most`, or only for `only`. */
-  readonly most?: number;
-  readonly only?: number;
-  /** Next node if the condition is true, and if it is false. */
-  readonly yes: number;
-  readonly no: number;
-  readonly missingYes: boolean;
-};
-
-export type Tree = {
-  readonly root: number;
-  readonly size: number;
-  readonly open: (node: number) => Leaf | Branch;
-};
-
-export type Ensemble = { readonly columns: readonly Column[]; readonly trees: readonly Tree[] };
+import type { Leaf, Branch, Tree } from './columns.ts';
 
 export const isLeaf = (node: Leaf | Branch): node is Leaf => node instanceof Map;
 

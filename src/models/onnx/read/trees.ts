@@ -2,8 +2,16 @@
 // operations before them into the thresholds.
 import { refuse } from '../../../base/errors.ts';
 import { collectTrees, floatBelow, neighbour, type ForeignTree } from '../../trees/foreign.ts';
-import { soleSource, type Column, type Source } from './columns.ts';
-import { isLeaf, type Branch, type Ensemble, type Leaf, type Tree } from './ensemble.ts';
+import {
+  soleSource,
+  type Column,
+  type Source,
+  type Branch,
+  type Ensemble,
+  type Leaf,
+  type Tree,
+} from './columns.ts';
+import { isLeaf } from './ensemble.ts';
 import type { Columns } from './schema.ts';
 
 /** The ensemble of trees from which all scores come; undefined if there is none. */

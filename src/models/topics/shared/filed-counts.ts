@@ -4,7 +4,7 @@ import { limits } from '../../../base/limits.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { openRows, type FiledTensor } from '../../contract/filed-rows.ts';
 import type { TrainedModel } from '../../contract/model.ts';
-import type { TopicCounts } from './trained-topics.ts';
+import type { TopicCounts, FiledCounts } from './trained-topics.ts';
 
 /** Names of the tensors with the topic counts of `word`, `doc` and the like. */
 export const countNames = (...names: readonly string[]): readonly string[] =>
@@ -12,16 +12,6 @@ export const countNames = (...names: readonly string[]): readonly string[] =>
 
 /** Maximum size of a part, both in entries and in words or documents. */
 const partMost = () => limits.savedBytes / 4;
-
-export type FiledCounts = {
-  /** Number of words or documents. */
-  readonly lists: number;
-  /** Offset of the first entry of each word or document in the range, followed by the end offset. */
-  starts(lists: Range): Int32Array;
-  entries(entries: Range): Pick<TopicCounts, 'topic' | 'count'>;
-  read(lists: Range): TopicCounts;
-  parts(): Iterable<TopicCounts>;
-};
 
 type Reader = (rows: Range) => Int32Array;
 

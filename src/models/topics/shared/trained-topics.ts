@@ -11,7 +11,17 @@
 //
 // So φ is sparse except for its background β / (n_k + Vβ): sums over k need a word's entries, and the background is
 // summed once.
-import type { FiledCounts } from './filed-counts.ts';
+import type { Range } from '../../../base/ranges.ts';
+
+export type FiledCounts = {
+  /** Number of words or documents. */
+  readonly lists: number;
+  /** Offset of the first entry of each word or document in the range, followed by the end offset. */
+  starts(lists: Range): Int32Array;
+  entries(entries: Range): Pick<TopicCounts, 'topic' | 'count'>;
+  read(lists: Range): TopicCounts;
+  parts(): Iterable<TopicCounts>;
+};
 
 /** Topic counts of some words or documents. */
 export type TopicCounts = {

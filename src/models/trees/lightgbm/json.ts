@@ -1,8 +1,8 @@
 // Reads the JSON that LightGBM's dump_model writes.
 import type { ForeignTree } from '../foreign.ts';
 import type { ColumnInfo } from './categories.ts';
-import type { Described } from './read.ts';
 import { linearLeaves, missingWay, type missingTypes } from './text.ts';
+import type { Described } from './described.ts';
 
 /** Early LightGBM versions write row counts instead of weights. */
 type Leaf = {

@@ -11,25 +11,10 @@ import {
   type ReadModel,
 } from '../foreign.ts';
 import type { TreesFacts } from '../stored.ts';
-import { textsOf, type ColumnInfo } from './categories.ts';
+import { textsOf } from './categories.ts';
 import { readJson, type LightgbmJson } from './json.ts';
 import { readText } from './text.ts';
-
-/** Contents of a model, read from text or JSON. */
-export type Described<Node> = {
-  /** Name and settings, such as `binary sigmoid:1`. */
-  readonly objective: string;
-  /** Trees per boosting round. */
-  readonly outputs: number;
-  readonly features: number;
-  readonly names: readonly string[];
-  /** True if the prediction is the mean of the trees, not their sum. */
-  readonly isMean: boolean;
-  readonly columns: readonly ColumnInfo[];
-  /** Lists of category texts, if the training data was a pandas table. */
-  readonly texts: readonly (readonly unknown[])[] | null;
-  readonly trees: readonly ForeignTree<Node>[];
-};
+import type { Described } from './described.ts';
 
 type Link = TreesFacts['link'];
 const links: Readonly<Record<string, Link>> = {

@@ -6,7 +6,7 @@
 //   …                            …
 import type { ForeignTree } from '../foreign.ts';
 import type { ColumnInfo } from './categories.ts';
-import type { Described } from './read.ts';
+import type { Described } from './described.ts';
 
 export const linearLeaves = 'its leaves are linear models: train it without linear_tree';
 

@@ -7,7 +7,7 @@
 // all with a nonzero weight, and the worst violators of optimality.
 import { createPrng } from '../../../../base/prng.ts';
 import { solveBlock, type Block } from '../../shared/block.ts';
-import { curvatureOf, strideOf } from './gram.ts';
+import { curvatureOf } from './gram.ts';
 import {
   blockMax,
   canCycle,
@@ -16,8 +16,9 @@ import {
   shapeOf,
   type Phases,
   type Scheduler,
+  strideOf,
 } from './layout.ts';
-import { pickSpread, takeDiagonal } from './picks.ts';
+import { pickSpread, takeDiagonal, type Features } from './picks.ts';
 import { penalties, type Solver } from './state.ts';
 import { interceptsOf } from './vectors.ts';
 import { call } from '../../../call.ts';
@@ -47,19 +48,6 @@ function nearOf(solver: Solver): number {
   const { l1 } = penalties(solver);
   return solver.state.fall > closing.fall ? l1 : closing.near * l1;
 }
-
-/**
- * Access to the features of a block, in ascending order, whether the vectors are on the scheduler or spread over the
- * partitions. The intercept is the variable after the last feature.
- */
-export type Features = {
-  readonly count: number;
-  valueOf(vector: 'w' | 'g' | 'diagonal', slot: number): number;
-  /** Estimates the second moments of `size` variables from about `rows` rows, into the buffer `square`. */
-  moments(size: number, rows: number): Phases<void>;
-  /** v.direction ← steps of the variables, and 0 for all other features. */
-  move(steps: Float64Array): Phases<void>;
-};
 
 /** Indices of the `most` largest positive values, in ascending index order. */
 function largest(values: Float64Array, most: number): number[] {

@@ -7,7 +7,7 @@
 //
 // With l1 the direction moves only features that are free to move, and keeps their signs (Byrd, Chin, Nocedal and
 // Oztoprak 2016). This is the fallback if these features are too many for a block (block.ts).
-import { curvatureOf, strideOf } from './gram.ts';
+import { curvatureOf } from './gram.ts';
 import {
   balanceBytes,
   cell,
@@ -16,6 +16,7 @@ import {
   shapeOf,
   type Phases,
   type Scheduler,
+  strideOf,
 } from './layout.ts';
 import { solveClasses } from '../../shared/solve.ts';
 import type { Step } from '../../shared/steps.ts';

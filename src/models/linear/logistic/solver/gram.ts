@@ -1,11 +1,14 @@
 // The Hessian restricted to a list of features, summed over all partitions: G = Σ h x xᵀ, f32.
-import { cell, everyPartition, shapeOf, type Phases, type Scheduler } from './layout.ts';
+import {
+  cell,
+  everyPartition,
+  shapeOf,
+  type Phases,
+  type Scheduler,
+  strideOf,
+  triangleBytes,
+} from './layout.ts';
 import { sumCell } from '../../shared/sums.ts';
-import { align } from '../../../../memory/address.ts';
-
-/** Row stride of G, in values. */
-export const strideOf = (k: number) => align(k, 4);
-export const triangleBytes = (k: number) => align(2 * k * (k + 1), 16);
 
 /**
  * `square` ← G of features in ascending order; the last one may be the intercept, d. G is the sum over about `rows`

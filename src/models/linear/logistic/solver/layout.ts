@@ -9,7 +9,6 @@ import type { ClassWeights } from '../../shared/class-weights.ts';
 import type { Lambdas } from '../../shared/lambdas.ts';
 import type { FirstWeights } from '../../../contract/begin.ts';
 import { align } from '../../../../memory/address.ts';
-import { strideOf, triangleBytes } from './gram.ts';
 import { resultsIn } from '../../shared/results.ts';
 import { spreadBuffers } from '../../shared/share-columns.ts';
 import type { Step, Turn } from '../../shared/steps.ts';
@@ -325,3 +324,8 @@ export function logisticBuffers(setup: Setup<LogisticOptions>): readonly BufferS
     { name: 'facts', bytes: Math.max(machines, path) * facts.rowBytes },
   ];
 }
+
+/** Row stride of G, in values. */
+export const strideOf = (k: number) => align(k, 4);
+
+export const triangleBytes = (k: number) => align(2 * k * (k + 1), 16);

@@ -7,7 +7,6 @@
 //   partitions ◀── move ──── steps of the features, into v.direction
 import type { PushContext } from '../../../../program/program.ts';
 import { placeOf, type Columns } from '../../shared/spread.ts';
-import type { Features } from './block.ts';
 import { momentsOf } from './gram.ts';
 import {
   blockMax,
@@ -20,6 +19,19 @@ import {
 } from './layout.ts';
 import { penalties, type Solver } from './state.ts';
 import { interceptsOf, largest, over, summed } from './vectors.ts';
+
+/**
+ * Access to the features of a block, in ascending order, whether the vectors are on the scheduler or spread over the
+ * partitions. The intercept is the variable after the last feature.
+ */
+export type Features = {
+  readonly count: number;
+  valueOf(vector: 'w' | 'g' | 'diagonal', slot: number): number;
+  /** Estimates the second moments of `size` variables from about `rows` rows, into the buffer `square`. */
+  moments(size: number, rows: number): Phases<void>;
+  /** v.direction ← steps of the variables, and 0 for all other features. */
+  move(steps: Float64Array): Phases<void>;
+};
 
 type Push = PushContext<LogisticOptions, { readonly columns: ReadonlyMap<number, Columns> }>;
 

@@ -13,7 +13,6 @@ import { partitionRows, storageCode, unpackBytes, weightsAt } from '../../../row
 import { openCycles, turnCycles } from './cycles.ts';
 import { pick, takeNumbers, takeSteps } from './picks.ts';
 import { bringOwn, takeOwn } from './weights.ts';
-import { triangleBytes } from './gram.ts';
 import { call } from '../../../call.ts';
 import { markColumns, shareColumns, startOf } from '../../shared/share-columns.ts';
 import {
@@ -43,6 +42,7 @@ import {
   type OfMachine,
   type Phase,
   type Work,
+  triangleBytes,
 } from './layout.ts';
 
 export type LogisticState = {

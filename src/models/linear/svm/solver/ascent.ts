@@ -9,8 +9,8 @@ import { drawOrder } from '../../../orders.ts';
 import { storageCode } from '../../../rows.ts';
 import { moveOn } from './intercepts.ts';
 import { blockRows, cell, insideMax, lineBytes, partOf, startsOf, weightsOf } from './layout.ts';
-import type { Of, Push, Unit } from './worker.ts';
 import { call } from '../../../call.ts';
+import type { Of, Push, Unit } from './unit.ts';
 
 /** Address of the lane's weights: a copy, or the problem's weights themselves if there is only one lane. */
 function laneWeights(ctx: Push, { shape, unit, problem }: Unit): number {

@@ -3,7 +3,7 @@
 import { storageCode } from '../../../rows.ts';
 import { call } from '../../../call.ts';
 import { cell, gramBytes, partOf, scoreBytes, sideBytesOf, type Inside } from './layout.ts';
-import { chunks, type Push, type Unit } from './worker.ts';
+import { chunks, type Push, type Unit } from './unit.ts';
 
 /** f64 cells of the measures of a step: see measureSide in interior.ts. */
 const sumCells = 6;

@@ -47,7 +47,8 @@ import {
 } from './problem.ts';
 import { isSlow, passesBefore, patience } from './patience.ts';
 import { beginDescent, descend, takeDuals, type Path as Descent } from './newton.ts';
-import { pushMargin, startMargin, type MarginState } from './worker.ts';
+import { pushMargin, startMargin } from './worker.ts';
+import type { MarginState } from './unit.ts';
 
 /** Sums up the partitions' counts from `open`. */
 function countsOf(ctx: Scheduler) {

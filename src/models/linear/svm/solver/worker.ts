@@ -1,8 +1,8 @@
 // The workers' side of models with a margin: each phase for one unit, a lane of a problem. The formulas
 // stand above the kernels in assembly/margin/.
 import { createPrng } from '../../../../base/prng.ts';
-import type { Context, PushContext } from '../../../../program/program.ts';
-import { openRowReader, visitRows, type RowReader } from '../../../../data/rows/blocks.ts';
+import type { Context } from '../../../../program/program.ts';
+import { openRowReader } from '../../../../data/rows/blocks.ts';
 import { partitionRows, storageCode, unpackBytes, weightsAt } from '../../../rows.ts';
 import { call } from '../../../call.ts';
 import { ascend, sortList } from './ascent.ts';
@@ -21,13 +21,9 @@ import {
   shapeOf,
   type MarginOptions,
   type Phase,
-  type Shape,
   type Work,
 } from './layout.ts';
-
-export type MarginState = { readonly work: number; readonly rows: RowReader };
-export type Push = PushContext<MarginOptions, MarginState>;
-export type Of<Kind extends Phase['kind']> = Extract<Phase, { kind: Kind }>;
+import { type MarginState, type Push, type Of, type Unit, chunks } from './unit.ts';
 
 export function startMargin(ctx: Context<MarginOptions>): MarginState {
   const shape = shapeOf(ctx);
@@ -42,19 +38,6 @@ export function startMargin(ctx: Context<MarginOptions>): MarginState {
 
 /** Per-row buffers that have a separate section for each problem. */
 const ofProblems = ['list', 'duals', 'sides', 'scores'];
-
-export type Unit = {
-  readonly unit: number;
-  readonly problem: number;
-  readonly partition: number;
-  readonly shape: Shape;
-  /** Rows [first, last) of the data. */
-  readonly first: number;
-  readonly last: number;
-  readonly line: number;
-  /** Address of this unit's first row in a buffer with `rowBytes` bytes per row. */
-  at(name: string, rowBytes: number): number;
-};
 
 function unitOf(ctx: Push, unit: number): Unit {
   const shape = shapeOf(ctx);
@@ -73,18 +56,6 @@ function unitOf(ctx: Push, unit: number): Unit {
     at: (name, rowBytes) =>
       ctx.buffer(name) + (first + (ofProblems.includes(name) ? problem * n : 0)) * rowBytes,
   };
-}
-
-/** Calls `each` for chunks of rows, about a millisecond of work each. `row` is relative to the unit's first. */
-export function chunks(
-  ctx: Push,
-  { first, last }: Pick<Unit, 'first' | 'last'>,
-  each: (row: number, count: number, directory: number) => void,
-): void {
-  visitRows(ctx.state.rows, { first, last }, (rows) => {
-    ctx.poll();
-    each(rows.first - first, rows.last - rows.first, rows.directory);
-  });
 }
 
 /** Opens the row directory and sums up the constants of the rows: once for each partition, for all problems. */

@@ -1,0 +1,7 @@
+// The profile of a table's columns, as a task accumulates it over its chunks.
+import type { ChunkProfile } from '../tasks.ts';
+
+/** The facts of a task so far. */
+export type Profile = Pick<ChunkProfile, 'facts' | 'odds'> & {
+  readonly told: Pick<ChunkProfile, 'texts' | 'places'>[];
+};

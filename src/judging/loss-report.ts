@@ -1,0 +1,17 @@
+// A regression loss in an evaluation, and the words that describe each loss.
+
+/** The metrics of the losses, and their names in sentences. */
+export const lossWords = {
+  deviance: 'Mean deviance',
+  huberLoss: 'Mean Huber loss',
+  quantileLoss: 'Mean quantile loss',
+} as const;
+
+export type LossReport = {
+  readonly name: keyof typeof lossWords;
+  readonly value: number;
+  /** Half the width of its 95 % interval. */
+  readonly margin?: number;
+  /** Loss of always predicting the best constant; with exposures, the best constant per unit of exposure. */
+  readonly guess: number;
+};
