@@ -11,7 +11,7 @@ const isNamed = (source, count) =>
   /^(margin\/|logistic\/(ascent|rows)|linear\/(lasso|sweep)|models\/softmax-(dual|coordinates))/.test(
     source,
   ) ||
-  (/^(linear|logistic|models|trees|lda|medlda)\//.test(source) && count >= 9);
+  (!/^(wire|parse|nets)\//.test(source) && count >= 8);
 
 /** Name and arguments of each exported function of a source. */
 function kernelsOf(source) {

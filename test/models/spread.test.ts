@@ -243,7 +243,8 @@ test(
     assert.is(written[1], 0);
     // Shares end with whole blocks of 256 KiB.
     const half = (rows * columns * 4) / 2;
-    for (const rank of [0, 2]) assert.ok(Math.abs(written[rank]! - half) <= 2 ** 18, written.join());
+    for (const rank of [0, 2])
+      assert.ok(Math.abs(written[rank]! - half) <= 2 ** 18, written.join());
   }),
 );
 
@@ -254,7 +255,9 @@ test(
       const { arena, tensors } = scattered(world);
       let writes = 0;
       const write = () =>
-        world.rank === 1 && ++writes > 1 ? Promise.reject(new Error('disk full')) : Promise.resolve();
+        world.rank === 1 && ++writes > 1
+          ? Promise.reject(new Error('disk full'))
+          : Promise.resolve();
       const place = { open: async () => ({ ...(await nowhere.open()), write }) };
       return together(world, 'weights', (talk) =>
         writeParts({ arena, rank: world.rank, talk }, tensors, place),

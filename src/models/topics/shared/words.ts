@@ -2,7 +2,7 @@
 //
 //   relevance   r = λ ln φ_kw + (1 − λ) ln (φ_kw / p_w),  p_w = n_w / Σ n   (Sievert, Shirley 2014)
 //   weight      λ = 1: the most frequent words of the topic
-//   lift        λ = 0: the words that are most specific to the topic; rare words would win, so `least` matters
+//   lift        λ = 0: the words that are most specific to the topic. Rare words would win: λ < 1 leaves them out
 //
 // and its documents, by θ_dk.
 import type { DocTopics } from './trained-topics.ts';
@@ -15,13 +15,10 @@ import {
   type Memory,
   type PlacedTopics,
 } from './placed.ts';
-
-/** λ with which people recognise topics best, according to Sievert and Shirley. */
-export const relevanceLambda = 0.6;
+import { call } from '../../call.ts';
 
 /** Minimum count that a word needs for its lift to be meaningful. */
-export const leastOf = (tokens: number): number =>
-  Math.max(1, Math.min(10, Math.round(tokens / 20_000)));
+const leastOf = (tokens: number): number => Math.max(1, Math.min(10, Math.round(tokens / 20_000)));
 
 /** Returns a ranked list, the best items first. */
 export type Ranked = (list: number) => readonly { readonly item: number; readonly score: number }[];
@@ -65,8 +62,6 @@ export type WordRanking = {
   readonly chosen?: readonly number[];
   /** 1 ranks by weight, 0 by lift. Default 1. */
   readonly lambda?: number;
-  /** Minimum count of a word in the training corpus. Default 1. */
-  readonly least?: number;
 };
 
 /** The top words of topics. With distributed words, each host ranks its own. */
@@ -76,13 +71,14 @@ export function topWords(
   ranking: WordRanking,
 ): Promise<Ranked> {
   const { model, tokens } = placed;
-  const { top, lambda = 1, least = 1 } = ranking;
+  const { top, lambda = 1 } = ranking;
+  const least = lambda === 1 ? 1 : leastOf(tokens);
   const { chosen = Array.from({ length: model.topics }, (_, topic) => topic) } = ranking;
   return ranked(memory, { count: chosen.length, top }, (lists, number) => {
     const slot = placeNumbers(memory, model.topics, chosen);
     return eachPart(memory, placed, ({ plan, totals, model: { first, starts } }) => {
       const words = starts.length - 1;
-      memory.kernels.topics_top(plan, words, top, least, lambda, tokens, slot, totals, lists);
+      call(memory, 'topics_top', { plan, words, top, least, lambda, tokens, slot, totals, lists });
       number(first);
     });
   });
@@ -103,7 +99,16 @@ export function typicalDocuments(
 ): Promise<Ranked> {
   return ranked(memory, { count: model.topics, top }, (lists, number) =>
     eachDocuments(memory, documents, ({ first, documents: n, starts, topic, count }) => {
-      memory.kernels.topics_typical(plan, n, top, least, starts, topic, count, lists);
+      call(memory, 'topics_typical', {
+        plan,
+        documents: n,
+        top,
+        least,
+        starts,
+        topic,
+        count,
+        lists,
+      });
       number(first);
     }),
   );

@@ -7,7 +7,7 @@
 // all with a nonzero weight, and the worst violators of optimality.
 import { createPrng } from '../../../../base/prng.ts';
 import { solveBlock, type Block } from '../../shared/block.ts';
-import { curvatureOf, strideOf } from './gram.ts';
+import { curvatureOf } from './gram.ts';
 import {
   blockMax,
   canCycle,
@@ -16,10 +16,12 @@ import {
   shapeOf,
   type Phases,
   type Scheduler,
+  strideOf,
 } from './layout.ts';
-import { pickSpread, takeDiagonal } from './picks.ts';
+import { pickSpread, takeDiagonal, type Features } from './picks.ts';
 import { penalties, type Solver } from './state.ts';
 import { interceptsOf } from './vectors.ts';
+import { call } from '../../../call.ts';
 
 /** Size of the first block, in features. Later blocks have at most 2 × (nonzero weights) + this number. */
 const freshMin = 512;
@@ -47,19 +49,6 @@ function nearOf(solver: Solver): number {
   return solver.state.fall > closing.fall ? l1 : closing.near * l1;
 }
 
-/**
- * Access to the features of a block, in ascending order, whether the vectors are on the scheduler or spread over the
- * partitions. The intercept is the variable after the last feature.
- */
-export type Features = {
-  readonly count: number;
-  valueOf(vector: 'w' | 'g' | 'diagonal', slot: number): number;
-  /** Estimates the second moments of `size` variables from about `rows` rows, into the buffer `square`. */
-  moments(size: number, rows: number): Phases<void>;
-  /** v.direction ← steps of the variables, and 0 for all other features. */
-  move(steps: Float64Array): Phases<void>;
-};
-
 /** Indices of the `most` largest positive values, in ascending index order. */
 function largest(values: Float64Array, most: number): number[] {
   const places: number[] = [];
@@ -80,7 +69,16 @@ function worst(solver: Solver): number[] | undefined {
   const { d } = shapeOf(ctx);
   const { l1, l2 } = penalties(solver);
   const [out, fresh] = [v.search, v.free];
-  const count = kernels.logistic_violations(d, l1, l2, nearOf(solver), v.w, v.g, out, fresh);
+  const count = call(ctx, 'logistic_violations', {
+    d,
+    l1,
+    l2,
+    near: nearOf(solver),
+    w: v.w,
+    g: v.g,
+    out,
+    fresh,
+  });
   const most = kernels.f64_max_abs(d, out);
   const used = kernels.logistic_priorities(d, 0, 0, v.w, out);
   if (canCycle(ctx) && used > cycles.least) return undefined;
