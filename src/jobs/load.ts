@@ -2,8 +2,8 @@
 // data in the form that the model needs.
 import { SystemError } from '../base/errors.ts';
 import { isProgramPath } from '../base/program-path.ts';
-import { together } from '../base/together.ts';
-import type { World } from '../base/world.ts';
+import { together, toldByFirst } from '../base/together.ts';
+import { soloWorld, type World } from '../base/world.ts';
 import type { Dataset, Samples } from '../data/dataset.ts';
 import type { Wish } from '../judging/operating-point.ts';
 import { catalogue } from '../models/catalogue.ts';
@@ -16,11 +16,11 @@ import { findModel, loadModels } from '../models/registry.ts';
 import type { JobHost } from '../supervisor/host.ts';
 import { policyOfHosts } from '../tables/freshness.ts';
 import type { Begun } from './checkpoint/checkpoint.ts';
+import { otherCut } from './cut.ts';
 import { tellingTexts } from './telling-columns.ts';
 import { openSession, worldOf } from './housing.ts';
-import type { JobHooks, TrainJob } from './job.ts';
+import type { JobHooks, TrainDone, TrainJob } from './job.ts';
 import { withParts } from './parts.ts';
-import { canReadAgain } from './read-again.ts';
 import { readFor, type Read, type Trainable } from './reading.ts';
 import type { Loaded } from './train-result.ts';
 import { checkHeldBack, checkHolding, idleTimeText } from './unseen.ts';
@@ -154,33 +154,6 @@ async function begin(host: JobHost, { job: typed, hooks, given, folders }: Asked
 
 type Opened = Awaited<ReturnType<typeof begin>>;
 
-/** The number of partitions that the model wants for this data on several hosts, if it differs from the current one. */
-function otherCut({ job, begun, world, model }: Opened, data: Dataset): number | undefined {
-  if (world.size === 1 || job.partitions !== undefined) return undefined;
-  const cut = model.cutBy?.(data as never, job.options, world.size);
-  // A resumed training keeps the partitions of its checkpoint.
-  const { partitions: kept = cut } = begun?.states[0]?.kept ?? {};
-  return cut === kept && cut !== world.partitions ? cut : undefined;
-}
-
-/** Reads the data, and again if the model wants another number of partitions. The returned world has that number. */
-async function readCut(host: JobHost, opened: Opened, hooks: JobHooks) {
-  const { job, begun, model } = opened;
-  const mark = host.arena.mark();
-  const read = await readFor(host, model, { ...opened, hooks });
-  const partitions = otherCut(opened, read.data);
-  const files = { given: job.input.opening?.given, remote: hooks.remote, folders: true };
-  const paths = [...job.data, ...job.test];
-  if (partitions === undefined || !(await canReadAgain(paths, files, opened.world))) {
-    return { opened, read };
-  }
-  host.arena.release(mark);
-  const world = { ...opened.world, partitions };
-  const quiet = { ...hooks, onEvent: () => undefined };
-  const again = await readFor(host, model, { job, hooks: quiet, world });
-  return { opened: { ...opened, world, begun: begun && { ...begun, world } }, read: again };
-}
-
 /** Warns of problems in the data, and sets the job's word weighting and column scaling. */
 async function settle(
   host: JobHost,
@@ -211,15 +184,13 @@ async function settle(
   return { ...weighed, job: await withAlikeColumns(session, weighed.job, { model, data }) };
 }
 
-/** Finds the model and reads the data, on all hosts. */
-export async function load(host: JobHost, asked: Asked): Promise<Loaded> {
+/** The steps after the data is read. */
+async function complete(host: JobHost, asked: Asked, opened: Opened, raw: Read): Promise<Loaded> {
   const { hooks: allHooks, startMs } = asked;
-  const first = await begin(host, asked);
-  const hooks = hooksOf(first.world, allHooks);
-  const idle = idleTimeText(first.job, first.world, first.from);
-  if (idle) hooks.onEvent({ kind: 'warning', text: idle });
-  const { opened, read: raw } = await readCut(host, first, hooks);
   const { begun, world, model, from } = opened;
+  const hooks = hooksOf(world, allHooks);
+  const idle = idleTimeText(opened.job, world, from);
+  if (idle) hooks.onEvent({ kind: 'warning', text: idle });
   const { job, read } = await settle(host, opened, { hooks, read: raw });
   const loadedMs = performance.now();
   const loaded = { job, begun, allHooks, hooks, host, world, ...read, from, startMs, loadedMs };
@@ -229,4 +200,47 @@ export async function load(host: JobHost, asked: Asked): Promise<Loaded> {
   if (!('choose' in model)) return { ...loaded, model };
   const { withChoice } = await import('./choose.ts');
   return withChoice(model, loaded, request);
+}
+
+/** Makes rank 0 the only host of a training, whose states it then opens anew. */
+async function takeOver(host: JobHost, { hooks, folders }: Asked, opened: Opened): Promise<Opened> {
+  const why = `${opened.model.name} is faster on one host with data of this size`;
+  const text = `${why}: rank 0 trains alone; --partitions N would use all hosts`;
+  hooks.onEvent({ kind: 'facts', text });
+  const world = soloWorld(host.threads);
+  opened.begun?.leave();
+  const begun = await statesOf(opened.job, world, { ...hooks, onEvent: () => undefined });
+  if (begun) folders.push(begun);
+  return { ...opened, begun, world: begun?.world ?? world };
+}
+
+/** Finds the model and reads the data, on all hosts, and calls `train` on the hosts that train. All get its result. */
+export async function withLoaded(
+  host: JobHost,
+  asked: Asked,
+  train: (loaded: Loaded) => Promise<TrainDone>,
+): Promise<TrainDone> {
+  const opened = await begin(host, asked);
+  const { job, begun, world, model } = opened;
+  const hooks = hooksOf(world, asked.hooks);
+  const mark = host.arena.mark();
+  const read = await readFor(host, model, { job, hooks, world });
+  const partitions = await otherCut({ job, model, world, host, hooks }, { data: read.data, begun });
+  if (partitions === undefined) return train(await complete(host, asked, opened, read));
+  host.arena.release(mark);
+  const trainAgain = async (again: Opened) => {
+    const quiet = { ...hooks, onEvent: () => undefined };
+    const rows = await readFor(host, model, { job, hooks: quiet, world: again.world });
+    return train(await complete(host, asked, again, rows));
+  };
+  if (partitions > 1) {
+    const cut = { ...world, partitions };
+    return trainAgain({ ...opened, world: cut, begun: begun && { ...begun, world: cut } });
+  }
+  // A host that only waits agrees to end early: rank 0 does so when it is asked, too.
+  if (world.rank > 0) hooks.onEndable?.(() => undefined);
+  return toldByFirst(world, async () => {
+    const own = await takeOver(host, asked, opened);
+    return { ...(await host.workAlone!(() => trainAgain(own))), hosts: world.size };
+  });
 }

@@ -20,7 +20,7 @@ import { threadlessBytes } from './small.ts';
 import { lastUse } from './spill.ts';
 import { conclude, type Learnt, type Loaded } from './train-result.ts';
 import { countLearnt, judgeUnseen, thresholdFacts } from './unseen.ts';
-import { requestOf, type Asked, wishFor, load } from './load.ts';
+import { requestOf, type Asked, wishFor, withLoaded } from './load.ts';
 
 /** The number of passes done, and who stopped the training if it ended early. */
 function endOf(outcome: TrainOutcome, host: JobHost, reported: number) {
@@ -152,12 +152,12 @@ async function trainHere(job: TrainJob, hooks: JobHooks, given?: World): Promise
     await hooks.onTrained?.({ ...learnt, data: loaded.data });
     return conclude(loaded, learnt, checkpoint);
   };
-  const train = async (host: JobHost) => {
-    const loaded = await load(host, { job, hooks, given, startMs, folders });
-    const warn = (text: string) => loaded.hooks.onEvent({ kind: 'warning', text });
-    const { data, test } = loaded;
-    return lastUse(data, warn, () => lastUse(test, warn, () => trainOn(loaded)));
-  };
+  const train = (host: JobHost) =>
+    withLoaded(host, { job, hooks, given, startMs, folders }, (loaded) => {
+      const warn = (text: string) => loaded.hooks.onEvent({ kind: 'warning', text });
+      const { data, test } = loaded;
+      return lastUse(data, warn, () => lastUse(test, warn, () => trainOn(loaded)));
+    });
   try {
     return await withHost({ ...options, ...(meters && { meters }), makeHost }, train);
   } finally {

@@ -81,7 +81,9 @@ export type JobHost = Pick<
   readonly meters?: Meters | undefined;
   /** Undefined if the host has no workers for errands. */
   errands(): Errands | undefined;
-} & Partial<Pick<Host, 'endEarly' | 'arrived' | 'keepState' | 'endedBy' | 'report' | 'files'>>;
+} & Partial<
+    Pick<Host, 'endEarly' | 'arrived' | 'keepState' | 'endedBy' | 'report' | 'files' | 'workAlone'>
+  >;
 
 export class Host {
   readonly arena: Arena;
@@ -102,6 +104,8 @@ export class Host {
   #scheduler: ActorHandle<SchedulerSummary> | undefined;
   /** Present once the host has begun to join others. */
   #membership: Membership | undefined;
+  /** True while the other hosts take no part in its runs. */
+  #isAlone = false;
   #world: World;
   #running = false;
   #broken = false;
@@ -162,6 +166,12 @@ export class Host {
     return this.#world;
   }
 
+  /** Calls `body`, whose runs the other hosts take no part in. */
+  workAlone<T>(body: () => Promise<T>): Promise<T> {
+    this.#isAlone = true;
+    return body().finally(() => (this.#isAlone = false));
+  }
+
   /**
    * Calls `tell` with the host's status periodically, until the returned function is called. That function sends a
    * final status if the job succeeded. `beganMs`: start time of the job.
@@ -218,7 +228,7 @@ export class Host {
    */
   async run(program: AnyProgram, request: RunRequest, hooks: RunHooks = {}): Promise<RunResult> {
     assert(!this.#broken, 'a host whose run failed is closed, not used again');
-    const others = request.local === true ? undefined : this.#membership;
+    const others = request.local === true || this.#isAlone ? undefined : this.#membership;
     this.#running = true;
     const planned = await this.#plan(program, request, { others, signal: hooks.signal });
     this.#control.reset();

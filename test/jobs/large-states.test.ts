@@ -20,7 +20,7 @@ const lines: readonly (readonly [line: string, isSame: boolean])[] = [
   [`lda ${texts} --topics 8 --passes 5 --optimize-interval 2`, true],
   [`logistic ${broad} --lambda 1e-4`, true],
   [`mf ${ratings} --solver als --implicit --rank 5 --passes 5 --tolerance 0`, true],
-  [`mlr ${broadClasses} --lambda 2e-3`, true],
+  [`mlr ${broadClasses} --lambda 2e-3 --partitions 3`, true],
   [`dnn ${classes} --layers 8 --passes 6 --batch-size 16`, false],
 ];
 

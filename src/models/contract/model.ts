@@ -234,7 +234,10 @@ export type Model<Data extends Dataset> = {
   readonly ids?: boolean;
   /** Minimum number of partitions, unless the user sets the number: see `partitionsFor`. */
   readonly partitions?: number;
-  /** Number of partitions for this data and host count, unless the user sets it. Undefined: use the default. */
+  /**
+   * Number of partitions for this data and host count, unless the user sets it. Undefined: use the default. With 1,
+   * rank 0 trains alone if it has the memory (src/jobs/cut.ts).
+   */
   cutBy?(data: Data, options: ModelOptions, hosts: number): number | undefined;
   /** True if words may be weighted by their rarity. A trial decides whether they are (src/jobs/word-weights.ts). */
   readonly weighsWords?: boolean;

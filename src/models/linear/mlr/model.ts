@@ -24,7 +24,7 @@ import { correlatedMax, results, type MlrBatchOptions } from './batch/layout.ts'
 import { mlrBatch } from './batch/program.ts';
 import { lossesNeed, solveLosses } from '../logistic/solve.ts';
 import { canSpread, fewLanes } from '../logistic/solver/layout.ts';
-import { haveSharedVectors, pairFor } from '../shared/several-hosts.ts';
+import { haveSharedVectors, oneHostFor } from '../shared/several-hosts.ts';
 import { bufferBytes } from '../../contract/needs.ts';
 import { momentBytes } from '../../moments.ts';
 import { rowsHere } from '../../rows.ts';
@@ -288,7 +288,7 @@ export const mlr = defineModel({
       : undefined,
   cutBy(data, { solver, method }, hosts) {
     if (solver !== 'batch' || method !== 'auto') return undefined;
-    return haveOdds(data) ? fewLanes(data) : pairFor(data, hosts);
+    return haveOdds(data) ? fewLanes(data) : oneHostFor(data, hosts);
   },
   mustNotSpill({ solver, method, weights }) {
     if (weights !== undefined) return weightsInMemory;

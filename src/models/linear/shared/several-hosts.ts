@@ -3,7 +3,7 @@
 import { together } from '../../../base/together.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import type { Session } from '../../contract/model.ts';
-import { canSpread, fewLanes } from '../logistic/solver/layout.ts';
+import { canSpread, large } from '../logistic/solver/layout.ts';
 import { ownPieces } from './spread.ts';
 
 /** Number of hosts that train, or that wrote the checkpoint which the job resumes. */
@@ -34,19 +34,12 @@ const rowsMax = 3072;
 export const areShared = (hosts: number, { rows, columns, nonzeros }: Samples): boolean =>
   hosts > 1 && nonzeros < entriesMax * columns && (columns >= columnsMin || rows <= rowsMax);
 
-/** Number of weights that easily fit on two hosts. */
-const weightsMax = 1 << 23;
-
 /**
- * Returns 2 partitions if a small model with little data would be spread over several hosts. Each further partition
- * duplicates most of the columns, and 16 partitions take two to four times as long.
+ * One partition, and so one host, for wide data that is not large. The solvers of mlr, svm and svr for several hosts take
+ * three to ten times the processor time of theirs for one.
  */
-export function pairFor(data: Samples, hosts: number): number | undefined {
-  const weights = Math.min(data.columns, data.nonzeros) * Math.max(1, data.classes.length);
-  return hosts > 1 && canSpread(data) && fewLanes(data) === 2 && weights < weightsMax
-    ? 2
-    : undefined;
-}
+export const oneHostFor = (data: Samples, hosts: number): number | undefined =>
+  hosts > 1 && canSpread(data) && data.nonzeros < large.entries ? 1 : undefined;
 
 /** Rows count as short if their mean ‖x‖²/nλ is at most this. */
 const longestMean = 100;

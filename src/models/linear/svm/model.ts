@@ -10,7 +10,7 @@
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import { tensorAt } from '../../contract/begin.ts';
-import { pairFor } from '../shared/several-hosts.ts';
+import { oneHostFor } from '../shared/several-hosts.ts';
 import { defineModel, type Learnt } from '../../contract/define.ts';
 import { requireClasses, warnOfNumbers } from '../../contract/labels.ts';
 import type { Session, TrainRequest } from '../../contract/model.ts';
@@ -132,7 +132,7 @@ export const svm = defineModel({
     return { ...lockStepOnly, landmarks: alone, gamma: alone };
   },
   cutBy: (data, options, hosts) =>
-    options.kernel === 'linear' && lossOf(options) === 'squared' ? pairFor(data, hosts) : undefined,
+    options.kernel === 'linear' ? oneHostFor(data, hosts) : undefined,
   mustNotSpill({ kernel, weights }) {
     if (weights !== undefined) return weightsInMemory;
     return kernel === 'linear' ? undefined : '--kernel rbf keeps rows';

@@ -17,6 +17,7 @@ import {
   withInterval,
   withNumber,
 } from '../shared/numbers.ts';
+import { oneHostFor } from '../shared/several-hosts.ts';
 import { standardizing } from '../shared/standardize.ts';
 import { svrOptions } from './options.ts';
 import { defaultPasses, defaultTolerance, marginNeeds, solveMargin } from './solve.ts';
@@ -87,6 +88,7 @@ export const svr = defineModel({
   tolerance: largestGap(defaultTolerance),
   options: svrOptions,
   unused: () => lockStepOnly,
+  cutBy: (data, _, hosts) => oneHostFor(data, hosts),
   mustNotSpill({ weights, interval }) {
     if (weights !== undefined) return weightsInMemory;
     return interval === undefined ? undefined : '--interval keeps rows';

@@ -185,7 +185,7 @@ export function lanesOf({ rows, columns, nonzeros, storage }: Samples): number {
 }
 
 /** Data of at least this size uses all partitions, and so all workers of a large run. */
-const large = { entries: 1 << 24, columns: 1 << 20 } as const;
+export const large = { entries: 1 << 24, columns: 1 << 20 } as const;
 
 /**
  * Number of partitions for wide data that is not large: one per lane. With 16 partitions such data takes up

@@ -1,0 +1,72 @@
+// Several hosts with wide data that is not large: rank 0 trains mlr, svm and svr alone, as one host would.
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { JobEvent } from '../../src/jobs/job.ts';
+import { lastEvent, perpetuum, withFolder } from '../helpers/command.ts';
+import { trainCopying, trainIn } from '../helpers/large-states.ts';
+import { smallData } from '../helpers/small-data.ts';
+
+const { broad, broadClasses } = smallData('cut');
+const alone = /rank 0 trains alone/;
+
+/** Trains on real hosts, and returns the result with rank 0's notes. */
+async function train(folder: string, line: string, threads: readonly number[]) {
+  const notes: string[] = [];
+  const hear = (event: JobEvent) => void ('text' in event && notes.push(event.text));
+  const done = await trainIn(join(folder, 'state'), `${line} --consistency bsp`, threads, hear);
+  return { ...done, said: notes.join('\n') };
+}
+
+for (const line of [`mlr ${broadClasses}`, `svm ${broadClasses}`, `svr ${broad}`]) {
+  test(`one partition: ${line.split(' ')[0]} on three hosts is the model of one, and says why`, () =>
+    withFolder(async (folder) => {
+      const one = await train(folder, line, [1]);
+      const three = await train(folder, line, [1, 1, 1]);
+      assert.equal([three.modelHash, three.clocks, three.hosts], [one.modelHash, one.clocks, 3]);
+      assert.match(three.said, alone);
+      assert.not.match(one.said, alone);
+    }));
+}
+
+test('one partition: --partitions uses all hosts, and so does --memory that rank 0 would fill', () =>
+  withFolder(async (folder) => {
+    const line = `mlr ${broadClasses} --passes 2`;
+    const { bytesSent = 0 } = await train(folder, line, [1, 1, 1]);
+    for (const option of ['--partitions 3', '--threads 1 --memory 134M']) {
+      const all = await train(folder, `${line} ${option}`, [1, 1, 1]);
+      assert.not.match(all.said, alone, option);
+      assert.ok(all.bytesSent! > bytesSent, option);
+    }
+  }));
+
+test('one partition: a state goes on alone if one host wrote it, else on all hosts', () =>
+  withFolder(async (folder) => {
+    const line = `mlr ${broadClasses} --lambda 1e-5 --tolerance 1e-9 --passes 60`;
+    for (const [name, option] of [
+      ['alone', ''],
+      ['all', '--threads 1 --memory 134M'],
+    ] as const) {
+      const first = `${line} ${option} --consistency bsp`;
+      const { done, copies } = await trainCopying(join(folder, name), first, [1, 1, 1]);
+      cpSync(copies[0]!, join(folder, 'again', 'state'), { recursive: true });
+      const again = await train(join(folder, 'again'), line, [1, 1, 1]);
+      assert.match(again.said, /goes on/);
+      assert.is(alone.test(again.said), name === 'alone');
+      assert.is(again.modelHash, done.modelHash, name);
+    }
+  }));
+
+test('one partition: a launch ends with the result of rank 0, or with its error', async () => {
+  const launch = ['launch', '--local', '2', '--', 'train', 'mlr', broadClasses, '--json'];
+  await withFolder(async (folder) => {
+    const well = await perpetuum([...launch, '--out', join(folder, 'model')]);
+    assert.equal([well.code, lastEvent(well)['hosts']], [0, 2]);
+    assert.match(well.err, alone);
+    const wrong = await perpetuum([...launch, '--out', join(folder, 'model'), '--lambda', '0']);
+    assert.equal([wrong.code, lastEvent(wrong)['code']], [2, 'ERR_CONFIG']);
+  });
+});
+
+test.run();
