@@ -1,6 +1,5 @@
 // Rules of the house style for the source tree, checked on every run. A ratchet (a named exception) may shrink,
 // never grow: a line here that is not needed any more fails too.
-import { posix } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { exportedValues, importsOf, isThere, readRoot, readTree } from './helpers/source-tree.ts';
@@ -69,7 +68,7 @@ test('tidy: folders of src import from those below them', () => {
   none(problems);
 });
 
-test('tidy: files of different folders do not import each other in a circle, not even types', () => {
+test('tidy: files of src do not import each other in a circle, not even types', () => {
   const targets = new Map(
     sources.map((file) => [
       file.path,
@@ -83,7 +82,7 @@ test('tidy: files of different folders do not import each other in a circle, not
   };
   const problems = [...targets].flatMap(([from, all]) =>
     all
-      .filter((to) => posix.dirname(to) !== posix.dirname(from) && reachedFrom(to).has(from))
+      .filter((to) => reachedFrom(to).has(from))
       .map((to) => `${from} imports ${to}, which leads back: move what both need to a file below`),
   );
   none(problems);

@@ -5,7 +5,7 @@ import { probeFiles, parseFiles } from './load/files.ts';
 import { withSession, type Host, type Session } from './load/session.ts';
 import { imagesNamed, samplesIn, withTexts } from './load-samples.ts';
 import { plainRange, distinctNumbers, type ColumnFacts } from './table/facts.ts';
-import type { Judgement } from './table/judge.ts';
+import type { Judgement } from './table/judgement.ts';
 import { hasOneNumber } from './table/plan.ts';
 import { examine, type ExaminedTable } from './table/examine.ts';
 import { completePlacing } from './table/study.ts';

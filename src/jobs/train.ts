@@ -49,8 +49,9 @@ function tellOfCosts(
   { operatingPoint: point }: ReturnType<typeof thresholdFacts>,
 ): void {
   if (wish?.costs === undefined || point === undefined) return;
-  const why = 'no rows held back have tried --cost';
-  warn(`${why}: the threshold is ${point.threshold}, which suits exact probabilities`);
+  const why = 'no held-back rows were used to tune --cost';
+  const holds = 'which is best if the probabilities are calibrated';
+  warn(`${why}: the threshold is ${point.threshold}, ${holds}`);
 }
 
 /** Trains the model, and evaluates it on unseen rows. `asked`: the job as the user gave it. */

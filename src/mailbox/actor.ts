@@ -8,7 +8,8 @@ import type { LinkStatistics } from '../transport/network.ts';
 import { joinMesh, type Mesh, type MeshOptions } from '../transport/tcp/mesh.ts';
 import { createActor, type Actor, type Boot, type Outcome } from '../runtime/actor.ts';
 import { Link } from './link.ts';
-import type { Part, Standing } from './part.ts';
+import type { Part } from './part.ts';
+import type { Standing } from './standing.ts';
 import { runMailbox, type MailboxSummary } from './run.ts';
 
 /** Facts about the other hosts, known once all have joined. */

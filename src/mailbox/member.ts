@@ -17,7 +17,7 @@ import { machines, type ClientLike, type Machines, type ShardLike } from './mach
 import type { PeerMessage, PeerMessageBody } from './messages.ts';
 import type { Outbox } from './outbox.ts';
 import { asRows, heldForGood } from './ports.ts';
-import type { Standing } from './part.ts';
+import type { Standing } from './standing.ts';
 import type { MemberControl, MemberStore, Payloads, TouchedRows } from './ports.ts';
 
 /** Sends packets to other hosts, and tells whether a host has room for more. */

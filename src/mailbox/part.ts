@@ -22,12 +22,7 @@ import { openMember, type MemberTuning } from './open-member.ts';
 import { Outbox } from './outbox.ts';
 import { openPace } from './pace.ts';
 import { Relay } from './relay.ts';
-
-/** Finished clocks by rank, and the host that this one is waiting for. */
-export type Standing = {
-  readonly clocks: readonly number[];
-  readonly waitsFor: number | undefined;
-};
+import type { Standing } from './standing.ts';
 
 /** The interface through which the event loop drives a part. */
 export type Part = {

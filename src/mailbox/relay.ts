@@ -29,7 +29,7 @@ import type { Part, Spaces } from '../runtime/spaces.ts';
 import { placed, taken } from './long-values.ts';
 import type { RelayMessage, RelayMessageBody } from './messages.ts';
 import type { Outbox } from './outbox.ts';
-import type { Standing } from './part.ts';
+import type { Standing } from './standing.ts';
 
 type RelayPorts = {
   readonly cluster: ClusterPlan;

@@ -7,7 +7,7 @@ import type { Steps } from '../base/steps.ts';
 import type { Arena } from '../memory/arena.ts';
 import { openDeltaLog, recordKind, type DeltaRecord } from '../tables/delta-log.ts';
 import { foldRows, forget } from '../tables/fold.ts';
-import type { TablePlan } from '../tables/table.ts';
+import type { TablePlan } from '../tables/types.ts';
 import { addPayload } from '../tables/wire/apply.ts';
 import { takeDeltas, takeTouched, type Cut } from '../tables/wire/deltas.ts';
 import { checkPayload, HEADER_BYTES, padded, sectionsOf } from '../tables/wire/format.ts';

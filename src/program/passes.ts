@@ -6,8 +6,6 @@ import type { ScheduleContext } from './program.ts';
 import type { StepState } from './steps.ts';
 import type { Plain, Parts, Spread } from './pass-state.ts';
 
-export type { Parts, Spread } from './pass-state.ts';
-
 /** Saved state of a run after a pass. */
 export type Kept = {
   /** Clock at which the next pass begins. */

@@ -16,7 +16,7 @@ import { Stopped, type Activity } from '../tables/control.ts';
 import type { DeltaLog } from '../tables/delta-log.ts';
 import { openLock } from '../tables/lock.ts';
 import type { Room } from '../tables/snapshot.ts';
-import type { TablePlan } from '../tables/table.ts';
+import type { TablePlan } from '../tables/types.ts';
 import type { Stage } from './context.ts';
 import type { OwnArrays } from './own-arrays.ts';
 import { ownBuffer } from './own-state.ts';

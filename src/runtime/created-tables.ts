@@ -8,10 +8,9 @@
 import { assert } from '../base/assert.ts';
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
-import type { TablePlan } from '../tables/table.ts';
 import type { Ground } from './context.ts';
 import { planTable, type ReplicaPlan, type RunPlan } from './plan.ts';
-import type { TableSpec } from '../tables/types.ts';
+import type { TableSpec, TablePlan } from '../tables/types.ts';
 
 const entryBytes = limits.createdTableBytes;
 

@@ -10,7 +10,7 @@
 import type { Range } from '../base/ranges.ts';
 import { openDeltaLog } from '../tables/delta-log.ts';
 import { fold, foldRows, forget } from '../tables/fold.ts';
-import type { TablePlan } from '../tables/table.ts';
+import type { TablePlan } from '../tables/types.ts';
 import { accumulate } from '../tables/wire/deltas.ts';
 import { foldSlots } from '../tables/wire/slots.ts';
 import { adoptTables } from './created-tables.ts';

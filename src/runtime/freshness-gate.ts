@@ -12,7 +12,8 @@ import { mayRead, policyAt, requiredClock, type Policy } from '../tables/freshne
 import type { Asked } from './record/worker-tape.ts';
 import type { RowCache } from '../tables/row-cache.ts';
 import { checkRows, openPool, type Rows } from '../tables/snapshot.ts';
-import { readPolicy, type TablePlan } from '../tables/table.ts';
+import { readPolicy } from '../tables/table.ts';
+import type { TablePlan } from '../tables/types.ts';
 import { cachesOf, setupOf, type Stage } from './context.ts';
 import { firstClock } from './keeping/between-passes.ts';
 import { ownRows, type ClusterPlan, type RunPlan } from './plan.ts';

@@ -9,7 +9,7 @@
 import type { Arena } from '../memory/arena.ts';
 import type { DeltaLog } from '../tables/delta-log.ts';
 import { recordKind } from '../tables/delta-log.ts';
-import type { TablePlan } from '../tables/table.ts';
+import type { TablePlan } from '../tables/types.ts';
 
 const [waitedCell, wantedCell, countCell, lagsCell] = [0, 1, 2, 16] as const;
 const lagCells = 32;

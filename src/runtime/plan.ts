@@ -12,13 +12,13 @@ import type { TicketRoom } from './record/tickets.ts';
 import { rangeOf, type Range } from '../base/ranges.ts';
 import { planScratch, type ScratchPlan } from './scratch.ts';
 import { fillTables } from '../tables/initial.ts';
-import { checkReplaced, isLockStep, planTables, type TablePlan } from '../tables/table.ts';
+import { checkReplaced, isLockStep, planTables } from '../tables/table.ts';
 import { clocksOf, listOf } from '../program/module.ts';
 import type { Kept } from '../program/passes.ts';
 import type { AnyProgram, BufferSpec, Setup } from '../program/program.ts';
 import { fillStates, firstStates, ownBuffer, planStates, stateBytes } from './own-state.ts';
 import type { OwnStatePlan } from './own-state.ts';
-import type { TableSpec } from '../tables/types.ts';
+import type { TableSpec, TablePlan } from '../tables/types.ts';
 
 /** Source of a program for actors: a built-in name, or the URL of a module that exports `program`. */
 export type ProgramSource =

@@ -8,7 +8,7 @@ import { assert } from '../base/assert.ts';
 import { limits } from '../base/limits.ts';
 import type { Arena } from '../memory/arena.ts';
 import { ownRows, type RunPlan } from '../runtime/plan.ts';
-import type { TablePlan } from '../tables/table.ts';
+import type { TablePlan } from '../tables/types.ts';
 
 export type Observation = {
   readonly atMs: number;

@@ -216,7 +216,7 @@ export class ReplayedHost {
         break;
     }
     if (this.#inputs.where() !== before) return true;
-    throw diverged(before, `${kind} was recorded, and its member takes no such thing`);
+    throw diverged(before, `${kind} was recorded, but the mailbox does not expect it here`);
   }
 
   #nextWant(worker: number): Want {
@@ -224,7 +224,8 @@ export class ReplayedHost {
       const want = this.#wants[worker]?.shift();
       if (want !== undefined) return want;
       if (this.#runTicket()) continue;
-      throw diverged(`${this.#name}, worker ${worker}`, 'it does not ask for what it asked for');
+      const why = 'it does not make the request for rows that was recorded';
+      throw diverged(`${this.#name}, worker ${worker}`, why);
     }
   }
 }

@@ -4,7 +4,8 @@
 //   passes ─▶ │ parts to rank 0 │ ─▶ passes ─▶ │ parts to rank 0 │ ─▶ …
 import { together, type Talk } from '../base/together.ts';
 import type { World } from '../base/world.ts';
-import type { HeldBytes, Kept, Parts } from '../program/passes.ts';
+import type { HeldBytes, Kept } from '../program/passes.ts';
+import type { Parts } from '../program/pass-state.ts';
 import type { AnyProgram } from '../program/program.ts';
 import { keptOf, rests } from '../runtime/keeping/between-passes.ts';
 import { copyParts, namesFor, ownName, placesOf, type Places } from '../runtime/keeping/places.ts';

@@ -1,7 +1,7 @@
 // Counts of a watched host's tables, by name, over all runs of a job.
 import type { HostStatus } from '../program/events.ts';
 import { ledgerTable } from '../runtime/plan.ts';
-import type { TablePlan } from '../tables/table.ts';
+import type { TablePlan } from '../tables/types.ts';
 
 /** Maximum number of rows whose updates are counted; beyond that, rows with a single update are dropped. */
 const countedRows = 4096;

@@ -8,8 +8,6 @@ import { reduceRecord } from './reduce.ts';
 import { mergeSparseRow } from './sparse-rows.ts';
 import type { TablePlan, FoldPlace, RowRange } from './types.ts';
 
-export type { FoldPlace, RowRange } from './types.ts';
-
 /** Part `index` of `of`: the rows from rows·index/of up to rows·(index + 1)/of. */
 type Share = { readonly index: number; readonly of: number };
 

@@ -13,8 +13,6 @@ import { planReducer, reducerRefusal } from './reduce.ts';
 import { tightest, type Consistency, type Policy } from './freshness.ts';
 import type { TableSpec, TablePlan, RowRange } from './types.ts';
 
-export type { TablePlan } from './types.ts';
-
 /** Bytes of one entry of a sparse table's directory. */
 export const directoryBytes = 16;
 

@@ -119,7 +119,7 @@ const refusals: readonly (readonly [string, () => Promise<unknown>, RegExp])[] =
         [1, 2, 3, 'x'].map((y, x) => ({ x, y })),
         'y',
       ),
-    /^ERR_DATA rows\[3\]: .* 1 of its 4 values are none; found "x"/,
+    /^ERR_DATA rows\[3\]: .* 1 of its 4 values are not numbers; found "x"/,
   ],
   [
     'an option out of range',

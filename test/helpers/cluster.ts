@@ -1,7 +1,7 @@
 // Runs of several hosts for tests: simulated ones, over real tables, without faults.
 import * as assert from 'uvu/assert';
 import { compileKernels } from '../../src/memory/kernels.ts';
-import type { TablePlan } from '../../src/tables/table.ts';
+import type { TablePlan } from '../../src/tables/types.ts';
 import type { RunPlan } from '../../src/runtime/plan.ts';
 import type { AnyProgram } from '../../src/program/program.ts';
 import type { Arena } from '../../src/memory/arena.ts';

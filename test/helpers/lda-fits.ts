@@ -4,7 +4,7 @@ import { rangeOf } from '../../src/base/ranges.ts';
 import { partitionsFor, partitionsOf } from '../../src/base/world.ts';
 import type { Corpus } from '../../src/data/dataset.ts';
 import type { Metrics, ModelOptions } from '../../src/models/contract/options.ts';
-import { onAllHosts } from '../../src/models/contract/crew.ts';
+import { onAllHosts } from '../../src/models/contract/exchange.ts';
 import { lda } from '../../src/models/topics/lda/model.ts';
 import type { TrainRequest } from '../../src/models/contract/model.ts';
 import type { Host } from '../../src/supervisor/host.ts';

@@ -6,11 +6,10 @@ import { chooseVariant, compileKernels, instantiate } from '../../src/memory/ker
 import { planLayout } from '../../src/memory/layout.ts';
 import { limits } from '../../src/base/limits.ts';
 import { openDeltaLog, type DeltaLog } from '../../src/tables/delta-log.ts';
-import type { FoldPlace } from '../../src/tables/fold.ts';
 import { sparseRow } from '../../src/tables/sparse-rows.ts';
-import { planTables, type TablePlan } from '../../src/tables/table.ts';
+import { planTables } from '../../src/tables/table.ts';
 import { openView, type TableView } from '../../src/tables/views.ts';
-import type { TableSpec } from '../../src/tables/types.ts';
+import type { TableSpec, TablePlan, FoldPlace } from '../../src/tables/types.ts';
 
 const BYTES = 512 * 2 ** 20;
 const LOG_BYTES = 16 * 2 ** 20;

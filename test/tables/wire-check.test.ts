@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SystemError } from '../../src/base/errors.ts';
 import { createPrng, type Prng } from '../../src/base/prng.ts';
-import type { TablePlan } from '../../src/tables/table.ts';
+import type { TablePlan } from '../../src/tables/types.ts';
 import { addPayload } from '../../src/tables/wire/apply.ts';
 import { checkPayload } from '../../src/tables/wire/format.ts';
 import { setPayload } from '../../src/tables/wire/set.ts';

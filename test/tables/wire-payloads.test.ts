@@ -6,7 +6,7 @@ import { limits } from '../../src/base/limits.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import { fold, wholeTable } from '../../src/tables/fold.ts';
 import { sparseRow } from '../../src/tables/sparse-rows.ts';
-import type { TablePlan } from '../../src/tables/table.ts';
+import type { TablePlan } from '../../src/tables/types.ts';
 import { openView } from '../../src/tables/views.ts';
 import { addPayload } from '../../src/tables/wire/apply.ts';
 import { accumulate, takeDeltas, takeTouched, type Cut } from '../../src/tables/wire/deltas.ts';

@@ -2,8 +2,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng, type Prng } from '../../src/base/prng.ts';
-import { fold, wholeTable, type RowRange } from '../../src/tables/fold.ts';
-import type { TablePlan } from '../../src/tables/table.ts';
+import { fold, wholeTable } from '../../src/tables/fold.ts';
+import type { TablePlan, RowRange } from '../../src/tables/types.ts';
 import { addPayload } from '../../src/tables/wire/apply.ts';
 import { accumulate, takeDeltas } from '../../src/tables/wire/deltas.ts';
 import { checkPayload } from '../../src/tables/wire/format.ts';

@@ -36,7 +36,7 @@ export const judgingOptions = {
   ),
   positive: text(
     'LABEL',
-    'class that one asks about: predictions, scores and explanations show its chance',
+    'the class of interest: predictions, scores and explanations show its probability',
     { defaultText: 'the one that means yes, else the rarer one' },
   ),
 };
@@ -63,7 +63,10 @@ function askedOf({ test, crossValidate: folds, cost }: Judging): TrainJob['heldB
   const shares = test.flatMap((word) => percentIn(word) ?? []);
   const [share] = shares;
   if (shares.length > 1 || (share !== undefined && folds !== undefined)) {
-    throw usage('rows are held back in one way', 'give one --test N%, or --cross-validate K');
+    throw usage(
+      'rows can be held back in only one way',
+      'give one --test N%, or --cross-validate K',
+    );
   }
   if (share !== undefined && !(Number(share) > 0 && Number(share) < 100)) {
     throw usage(`--test must be less than all rows, got "${share}%"`, 'for example --test 20%');

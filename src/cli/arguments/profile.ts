@@ -11,7 +11,7 @@ const options = {
   list: flag('kernels: name all, and time none'),
   json: flag('results as JSON, one object a line'),
   watch: flag('kernel: again whenever the file is saved'),
-  against: text('FILE|COMMIT', 'kernel: say whether it is faster than there, and nothing else'),
+  against: text('FILE|COMMIT', 'kernel: only compare its speed with this file or commit'),
   failAbove: text('PERCENT', 'kernel: exit code 1 if it is slower by more, such as 5%'),
   set: texts('ARGUMENT=VALUE', 'kernel: what an argument is, such as rows=1000 or x=f32[rows]'),
 };
@@ -92,7 +92,7 @@ export const profile: Command = {
     'profile kernels times those of the library one by one, on data from the size of a cache to that of ' +
       'memory: against the same kernel without vectors, and against what this machine can do. NAME is ' +
       'a name or a part of some, such as f32; without any they are all timed, a line each.',
-    'profile kernel says of a kernel of your own: its times, its lines with their share, and what would ' +
+    'profile kernel times a kernel of your own, shows the time share of each line, and suggests how to ' +
       'make it faster. FILE is its source, or a .wasm of another compiler. The data comes from the names of its arguments, and from notes that say more ' +
       '(docs/research/profiling.md).',
   ],

@@ -10,14 +10,8 @@ import { isConstant } from './default-label.ts';
 import { mixedDoubts } from './doubts.ts';
 import type { ColumnFacts } from './facts.ts';
 import { farValueDoubts, mayHaveCode } from './far-values.ts';
-import {
-  CATEGORIES,
-  CATEGORIES_MAX,
-  judgeColumn,
-  tooDistinct,
-  type Habits,
-  type Judgement,
-} from './judge.ts';
+import { CATEGORIES, CATEGORIES_MAX, judgeColumn, tooDistinct } from './judge.ts';
+import type { Habits, Judgement } from './judgement.ts';
 import { nameOf, namesRows } from './names.ts';
 import { habitsOf, leftOutDoubt, thousandsDoubts } from './numbers.ts';
 import { withoutTotals, type Profiled } from './odd-rows.ts';

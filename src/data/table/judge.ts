@@ -24,8 +24,6 @@ import { groupsOf } from '../lists.ts';
 import { foldedLabel } from '../load/classes.ts';
 import type { Habits, Judgement, Judged } from './judgement.ts';
 
-export type { Habits, Judged, Judgement } from './judgement.ts';
-
 const judged = (judgement: Judgement, doubts: readonly string[] = []): Judged => {
   return { judgement, doubts };
 };

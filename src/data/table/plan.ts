@@ -26,8 +26,6 @@ import { upTo } from '../lists.ts';
 import type { Habits, Judgement } from './judgement.ts';
 import type { FilePlacing } from './placing.ts';
 
-export type { FilePlacing, LabelPlan, Numbering } from './placing.ts';
-
 /** Operations of assembly/parse/table.ts. */
 const operation = {
   skip: 0,

@@ -11,14 +11,16 @@ import { groupAt } from './column-options.ts';
 import { examine, inFile, type ExaminedTable } from './examine.ts';
 import { distinctNumbers, type ColumnFacts } from './facts.ts';
 import { findColumn } from './find-columns.ts';
-import { CATEGORIES_MAX, judgeColumn, type Habits } from './judge.ts';
+import { CATEGORIES_MAX, judgeColumn } from './judge.ts';
+import type { Habits } from './judgement.ts';
 import { formDoubts, inLaterFile } from './later-forms.ts';
 import { matchSchema } from './match.ts';
 import { identifierIn, nameOf } from './names.ts';
 import { asComma, asPoint, habitsOf, present } from './numbers.ts';
 import { withoutOddRows, withoutTotals, type Profiled } from './odd-rows.ts';
 import { textsFor, textsMax } from './parts.ts';
-import { buildSchema, type FilePlacing, type LabelPlan, type Numbering } from './plan.ts';
+import { buildSchema } from './plan.ts';
+import type { FilePlacing, LabelPlan, Numbering } from './placing.ts';
 import { profile, shapeOf } from './profile.ts';
 import { leftOutText } from './reasons.ts';
 import type { CellForm, Schema } from './schema.ts';
@@ -75,7 +77,7 @@ function labelPlan(column: ColumnFacts, kind: Labelling, hints: LabelHints): Lab
   const numbers = Math.max(asPoint(column), asComma(column));
   const { path = hints.path, line = 1, text } = column.odd ?? {};
   const lacks =
-    numbers > all / 2 ? `${all - numbers} of its ${all} values are none` : 'it has none';
+    numbers > all / 2 ? `${all - numbers} of its ${all} values are not numbers` : 'it has none';
   const rule = `${nameOf(column)} is to be predicted and must have numbers, ${lacks}`;
   const remedy = '--label names another column; classes need a model such as logistic or mlr';
   const value = text === undefined ? 'empty cells' : quoted(text);

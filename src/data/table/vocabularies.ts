@@ -9,7 +9,7 @@ import { fieldName } from '../parse/codes.ts';
 import { CUT } from '../parse/cut-words.ts';
 import type { Probes } from '../probe/shapes.ts';
 import type { ExaminedTable } from './examine.ts';
-import type { Numbering } from './plan.ts';
+import type { Numbering } from './placing.ts';
 import { plansOf, shapeOf } from './profile.ts';
 import type { WordsColumn } from './schema.ts';
 

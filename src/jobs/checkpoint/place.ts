@@ -20,7 +20,7 @@ import {
 import { writeFailure } from '../../data/written/failure.ts';
 import { makeFolder } from '../../data/written/file.ts';
 import { placeIn, seesLock, type WeightsPlace } from '../../models/contract/model-folder.ts';
-import type { Crew } from '../../models/contract/windows.ts';
+import type { Crew } from '../../models/contract/crew.ts';
 import { filesOf, folderOf, isState, nextFolder } from './files.ts';
 
 const listName = 'states.json';

@@ -17,11 +17,10 @@ import { fetchFile, withOwnFolder } from '../../data/remote/folder.ts';
 import { closeFile } from '../../data/safetensors.ts';
 import type { Part } from '../../models/contract/card.ts';
 import { openRows, openTensors, type FiledTensor } from '../../models/contract/filed-rows.ts';
-import type { StateFiles } from '../../models/contract/keeping.ts';
-import type { Tensor } from '../../models/contract/model.ts';
+import type { Tensor, StateFiles } from '../../models/contract/model.ts';
 import type { WeightsPlace } from '../../models/contract/model-folder.ts';
 import { writeParts } from '../../models/contract/parts.ts';
-import type { Crew } from '../../models/contract/windows.ts';
+import type { Crew } from '../../models/contract/crew.ts';
 import type { HeldBytes } from '../../program/passes.ts';
 import { unhurried } from '../../supervisor/unhurried.ts';
 

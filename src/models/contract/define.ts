@@ -14,46 +14,15 @@ import {
   type OptionTable,
   type ValuesOf,
 } from './options.ts';
-import { tensorsOf, type Stored } from './stored.ts';
+import { tensorsOf } from './stored.ts';
+import type { Stored } from './stored-rules.ts';
 import type { Sketched } from './needs.ts';
 import type { Unused } from './unused.ts';
 import { seeing } from './seen.ts';
 import { weighing, type Weighed } from './weighing.ts';
+import type { Judgement, Learnt, OfRun } from './learnt.ts';
 
 type DataOf<Kind> = Extract<Dataset, { readonly kind: Kind }>;
-
-/** Metrics of a model, and facts that depend on them. */
-export type Judgement = Pick<TrainOutcome, 'objective'> &
-  Partial<Pick<TrainOutcome, 'metrics' | 'topics'>> & {
-    readonly facts?: Readonly<Record<string, unknown>>;
-  };
-
-/** Fields that the run itself reports. */
-type OfRun = 'clocks' | 'stalenessHistogram' | 'policy' | 'workers';
-
-/** Result of a training without its metrics. */
-type Found = Pick<TrainOutcome, 'passes'> &
-  Partial<Omit<TrainOutcome, 'trained' | 'objective' | 'metrics' | 'topics' | OfRun>> & {
-    readonly run: RunResult;
-    /** Facts that predictions need besides tensors. `defineModel` adds the facts about the columns of samples. */
-    readonly facts: Readonly<Record<string, unknown>>;
-    /** Either the addresses of the tensors that `state` declares, by name, or complete tensors with shapes. */
-    readonly tensors: Readonly<Record<string, number>> | readonly Tensor[];
-  };
-
-/** Metrics that are computed during the training. */
-type Known = Judgement & { readonly judge?: undefined };
-/** Slow metrics: `judge` computes them after the model has been handed over for saving. */
-type Later = { judge(): Judgement | Promise<Judgement> };
-
-/** Result of a training. */
-export type Learnt = Found & (Known | Later);
-
-/** A training function for samples. Wrappers such as `weighing` take one and add an option to it. */
-export type Train<Values> = (
-  session: Session,
-  request: TrainRequest<Samples, Values>,
-) => Promise<Learnt>;
 
 type CutBy<Data, Options> = (data: Data, options: Options, hosts: number) => number | undefined;
 

@@ -7,17 +7,8 @@ import type { Range } from '../../base/ranges.ts';
 import { openFirst, readAt, readHead, type OpenFile } from '../../data/safetensors.ts';
 import { broken, sizeOf } from '../../data/tensors.ts';
 import type { ModelCard, Part } from './card.ts';
-import type { Tensor } from './model.ts';
+import type { Tensor, FiledRows } from './model.ts';
 import { arrivingName, isLeftover, weightsName } from './model-folder.ts';
-
-/** Rows of a tensor in an open file. */
-export type FiledRows = Range & {
-  readonly file: OpenFile;
-  /** Byte offset of the first row in the file. */
-  readonly at: number;
-  /** The concatenated SHA-256 hashes of the blocks; absent if one hash covers the whole file. */
-  readonly hashes?: Uint8Array;
-};
 
 /** A tensor whose values are in files. */
 export type FiledTensor = Tensor & { readonly files: readonly FiledRows[] };

@@ -1,18 +1,10 @@
 // Checkpointing: builds the request fields and hooks that save and resume the state of a run.
 import { limits } from '../../base/limits.ts';
-import type { HeldBytes, Kept } from '../../program/passes.ts';
+import type { Kept } from '../../program/passes.ts';
 import type { AnyProgram } from '../../program/program.ts';
 import type { RunHooks } from '../../supervisor/host.ts';
 import { shareOf, withFiles } from '../../supervisor/rests.ts';
-import type { Session } from './model.ts';
-
-/** Files with the parts of a large state. All hosts of a job save them together; each reads what it needs. */
-export type StateFiles = {
-  save(parts: readonly HeldBytes[]): Promise<void>;
-  read(
-    parts: readonly (Omit<HeldBytes, 'at' | 'whole'> & { readonly into: Uint8Array })[],
-  ): Promise<void>;
-};
+import type { Session, StateFiles } from './model.ts';
 
 /** Loads all parts of the state into memory, for a host that cannot read files during a run. */
 async function inMemory(kept: Kept, files: StateFiles): Promise<Kept> {

@@ -4,11 +4,13 @@ import { withTarget } from '../../data/targets.ts';
 import { bytesOf } from '../../data/tensors.ts';
 import { meansOf } from '../../judging/worth.ts';
 import type { Arena } from '../../memory/arena.ts';
-import { columnFacts, type Learnt, type Train } from './define.ts';
+import { columnFacts } from './define.ts';
+import type { Learnt, Train } from './learnt.ts';
 import { onTargets } from './evaluate.ts';
 import type { Model, Tensor } from './model.ts';
 import type { Metrics } from './options.ts';
-import { tensorsOf, type Stored } from './stored.ts';
+import { tensorsOf } from './stored.ts';
+import type { Stored } from './stored-rules.ts';
 import { holding, type OneOf } from './targets.ts';
 
 /** Moves the tensors down to `mark`, and frees all other memory after it. */

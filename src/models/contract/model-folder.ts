@@ -10,7 +10,7 @@ import { writeFailure } from '../../data/written/failure.ts';
 import { makeFolder, onEarlyExit, openWhole, type WholeFile } from '../../data/written/file.ts';
 import { runOf, takeLock, type Holder } from '../../data/written/lock.ts';
 import { isForeign, type ModelCard } from './card.ts';
-import type { Crew } from './windows.ts';
+import type { Crew } from './crew.ts';
 
 export const cardName = 'model.json';
 export const weightsName = 'weights.safetensors';

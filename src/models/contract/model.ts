@@ -1,13 +1,11 @@
 // The interface of a library model, as the supervisor sees it: name, options, training, prediction and saving. The
 // model's programs run on the worker and scheduler threads.
-import type { FiledRows } from './filed-rows.ts';
-import type { StateFiles } from './keeping.ts';
 import type { Cluster, ListingRequest, TopicsDone, TopicsListing } from './listings.ts';
 import type { Dataset, Labelling, Samples } from '../../data/dataset.ts';
 import type { TensorType } from '../../data/tensors.ts';
 import type { Metrics, ModelOptions, Option, OptionSpec, Path, Stall, Tried } from './options.ts';
 import type { CodePredictions, Predictions } from './predictions.ts';
-import type { Stored } from './stored.ts';
+import type { Stored } from './stored-rules.ts';
 import type { Sketched } from './needs.ts';
 import type { Unused } from './unused.ts';
 import type { Explainer } from '../explain/explanation.ts';
@@ -15,12 +13,22 @@ import type { Event } from '../../runtime/messages.ts';
 import type { Policy } from '../../tables/freshness.ts';
 import type { Range } from '../../base/ranges.ts';
 import type { World } from '../../base/world.ts';
-import type { Kept } from '../../program/passes.ts';
+import type { Kept, HeldBytes } from '../../program/passes.ts';
 import type { JobHost, RunResult } from '../../supervisor/host.ts';
 import type { SamplesOptions } from '../../data/load/sample-options.ts';
+import type { OpenFile } from '../../data/safetensors.ts';
 
 /** Rows that a host has gathered at `at`. `list`: the row numbers, if the host has only some of the requested rows. */
 export type LaidRows = { readonly at: number; readonly list?: Int32Array };
+
+/** Rows of a tensor in an open file. */
+export type FiledRows = Range & {
+  readonly file: OpenFile;
+  /** Byte offset of the first row in the file. */
+  readonly at: number;
+  /** The concatenated SHA-256 hashes of the blocks; absent if one hash covers the whole file. */
+  readonly hashes?: Uint8Array;
+};
 
 /** An array of the model: its shape, and the address of its values in the host's memory. */
 export type Tensor = {
@@ -47,6 +55,14 @@ export type TrainedModel = {
   /** Facts that predictions need besides the tensors: classes, scale, mean, … */
   readonly facts: Readonly<Record<string, unknown>>;
   readonly tensors: readonly Tensor[];
+};
+
+/** Files with the parts of a large state. All hosts of a job save them together; each reads what it needs. */
+export type StateFiles = {
+  save(parts: readonly HeldBytes[]): Promise<void>;
+  read(
+    parts: readonly (Omit<HeldBytes, 'at' | 'whole'> & { readonly into: Uint8Array })[],
+  ): Promise<void>;
 };
 
 /** Checkpointing: saves the state of each run of a job, and supplies it when the job resumes. */

@@ -12,11 +12,12 @@ import { openCopier } from '../../data/rows/file-blocks.ts';
 import { bytesOf } from '../../data/tensors.ts';
 import { align } from '../../memory/address.ts';
 import { defineProgram, type Context, type PartitionWork } from '../../program/program.ts';
-import type { Train } from './define.ts';
+import type { Train } from './learnt.ts';
 import type { Session, Tensor, TrainedModel, TrainRequest } from './model.ts';
 import type { Sketched } from './needs.ts';
 import { runHere } from './run.ts';
-import { tensorsOf, type Stored } from './stored.ts';
+import { tensorsOf } from './stored.ts';
+import type { Stored } from './stored-rules.ts';
 
 /** Minimum number of columns for renumbering. Shorter vectors take hardly any memory. */
 const columnsMin = 1 << 14;

@@ -20,8 +20,9 @@ import type { ModelCard, Part } from './card.ts';
 import { blockRows, hashBytes, hashOf, placesKey } from './filed-rows.ts';
 import type { Tensor } from './model.ts';
 import { arrivingName, type WeightsPlace } from './model-folder.ts';
-import { collectRows } from './crew.ts';
-import { isShared, type Crew } from './windows.ts';
+import { collectRows } from './exchange.ts';
+import { isShared } from './windows.ts';
+import type { Crew } from './crew.ts';
 
 type Slice = { readonly tensor: Tensor; readonly rows: Range };
 type Planned = {

@@ -16,7 +16,7 @@ import { openWhole } from '../../data/written/file.ts';
 import { isForeign, parseCard } from './card.ts';
 import { arrivingName, cardName, lockName, weightsName } from './model-folder.ts';
 import type { ModelFolder, ModelPlace, WeightsPlace } from './model-folder.ts';
-import type { Crew } from './windows.ts';
+import type { Crew } from './crew.ts';
 
 /** Downloads the model at `address` to a temporary folder, and calls `read` on it. @throws ERR_CHECKPOINT */
 export async function withModelAt<T>(

@@ -33,7 +33,7 @@ import {
   type ModelPlace,
 } from './model-folder.ts';
 import { withCrew, writeWeights, type CardFacts } from './weights.ts';
-import type { Crew } from './windows.ts';
+import type { Crew } from './crew.ts';
 
 /** Removes files of interrupted saves, and weights that the card does not name. */
 async function tidy(directory: string): Promise<void> {

@@ -4,7 +4,7 @@ import { joined } from '../../base/joined.ts';
 import { together } from '../../base/together.ts';
 import type { Samples } from '../../data/dataset.ts';
 import type { Arena } from '../../memory/arena.ts';
-import type { Train } from './define.ts';
+import type { Train } from './learnt.ts';
 import type { Session } from './model.ts';
 import { visitHere, visitSome, type SomeRow } from './some-rows.ts';
 import type { Seen } from '../explain/fields.ts';

@@ -4,33 +4,7 @@ import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { Tensor, TrainedModel } from './model.ts';
-
-/** Every rule throws ERR_CHECKPOINT if it is violated. */
-export type Stored = {
-  check(holds: boolean, rule: string): void;
-  /** A fact that is a finite number. */
-  number(name: string): number;
-  /** A fact that is an integer ≥ `least`. */
-  count(name: string, least: number): number;
-  flag(name: string): boolean;
-  /** A fact without a check, for the model's own rules; undefined if it is missing. */
-  fact(name: string): unknown;
-  /** A fact that is one of `choices`. */
-  choice(name: string, choices: readonly string[]): void;
-  /** Facts that are lists. */
-  texts(name: string): readonly string[];
-  numbers(name: string): readonly number[];
-  /** A tensor of finite numbers. */
-  floats(name: string, shape: readonly number[]): void;
-  /** A tensor of integers in [least, end). */
-  integers(name: string, length: number, range: readonly [least: number, end: number]): void;
-  /** A tensor of integers without a check of its values, for the model's own rules. */
-  cells(name: string, shape: readonly number[]): Int32Array;
-  /** Offsets at which `count` lists begin in other tensors, ascending from 0. Returns the total length of the lists. */
-  starts(name: string, count: number): number;
-  /** Length of a tensor; 0 when it is missing. */
-  length(name: string): number;
-};
+import type { Stored } from './stored-rules.ts';
 
 function refuse(directory: string, rule: string): never {
   const text = `${directory}: model.json and weights.safetensors do not fit together: ${rule}`;

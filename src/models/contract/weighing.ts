@@ -14,7 +14,7 @@ import type { Samples } from '../../data/dataset.ts';
 import type { Arena } from '../../memory/arena.ts';
 import { localSamples } from '../rows.ts';
 import { hideColumn } from '../subset.ts';
-import type { Train } from './define.ts';
+import type { Train } from './learnt.ts';
 import { truthOf } from './evaluate.ts';
 import type { Session } from './model.ts';
 import { choice, text } from './options.ts';

@@ -8,7 +8,8 @@ import type { Arena } from '../../memory/arena.ts';
 import { cardText, type ModelCard } from './card.ts';
 import type { TrainedModel } from './model.ts';
 import { arrivingName, cardName, nowhere, weightsName, type WeightsPlace } from './model-folder.ts';
-import { collected, isSpread, type Crew } from './windows.ts';
+import { collected, isSpread } from './windows.ts';
+import type { Crew } from './crew.ts';
 
 /** Content of a card besides the model itself. */
 export type CardFacts = Omit<ModelCard, 'format' | 'model' | 'facts' | 'modelHash'>;

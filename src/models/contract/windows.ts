@@ -6,14 +6,12 @@
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
 import type { Range } from '../../base/ranges.ts';
-import { alone, type Talk } from '../../base/together.ts';
+import { alone } from '../../base/together.ts';
 import { sizeOf, tensorTypes, type TensorValues } from '../../data/tensors.ts';
 import type { Arena } from '../../memory/arena.ts';
 import { openRows } from './filed-rows.ts';
 import type { Tensor, TrainedModel } from './model.ts';
-
-/** The hosts that save a model, seen from one of them. */
-export type Crew = { readonly arena: Arena; readonly rank: number; readonly talk: Talk };
+import type { Crew } from './crew.ts';
 
 /** True if a tensor may be distributed over hosts, so that none has all of its rows. */
 export const isShared = ({ own, lay }: Tensor) => own !== undefined || lay !== undefined;
@@ -85,7 +83,7 @@ function placeRows(
 /** Yields all rows of a tensor on rank 0, a range at a time. */
 export async function* collected(crew: Crew, tensor: Tensor): AsyncGenerator<Uint8Array> {
   const { collectRows } =
-    crew.talk === alone ? { collectRows: undefined } : await import('./crew.ts');
+    crew.talk === alone ? { collectRows: undefined } : await import('./exchange.ts');
   for (const window of windowsOf(tensor)) {
     yield collectRows
       ? await collectRows(crew, tensor, window)

@@ -9,7 +9,8 @@
 // Scales and k are chosen by leave-one-out predictions of training rows: by the log loss for classes, and the
 // squared error for numbers. The objective is the error of these predictions: the share of wrong classes, or the mean
 // squared error. A warm start appends the new rows to the model's rows.
-import { defineModel, type Learnt } from '../contract/define.ts';
+import { defineModel } from '../contract/define.ts';
+import type { Learnt } from '../contract/learnt.ts';
 import { judgedClasses } from '../contract/judged.ts';
 import { labelsFor, taskOf } from '../contract/labels.ts';
 import type { Samples } from '../../data/dataset.ts';
@@ -17,7 +18,7 @@ import type { Session, TrainRequest } from '../contract/model.ts';
 import { choice, flag, integer, type ValuesOf } from '../contract/options.ts';
 import type { Predictions } from '../contract/predictions.ts';
 import { bufferOf } from '../contract/run.ts';
-import type { Stored } from '../contract/stored.ts';
+import type { Stored } from '../contract/stored-rules.ts';
 import { weighing, weightsOption } from '../contract/weighing.ts';
 import { takeSamples } from '../subset.ts';
 import {

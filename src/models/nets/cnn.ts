@@ -5,7 +5,8 @@
 //
 // options.ts has the objective, description.ts and build.ts have the layers, learn.ts has the training.
 import type { ImageShape, Samples } from '../../data/dataset.ts';
-import { defineModel, type Learnt } from '../contract/define.ts';
+import { defineModel } from '../contract/define.ts';
+import type { Learnt } from '../contract/learnt.ts';
 import { labelsFor, taskOf } from '../contract/labels.ts';
 import type { Session, TrainRequest } from '../contract/model.ts';
 import type { ValuesOf } from '../contract/options.ts';

@@ -14,7 +14,7 @@ import { windowBytes } from '../../data/rows/windows.ts';
 import type { RunResult } from '../../supervisor/host.ts';
 import { checkShape, tensorAt } from '../contract/begin.ts';
 import { joinValidation, stopMetric, type HeldOut } from '../contract/held-out.ts';
-import type { Learnt } from '../contract/define.ts';
+import type { Learnt } from '../contract/learnt.ts';
 import { requireClasses } from '../contract/labels.ts';
 import { beginningWith } from '../contract/first-rows.ts';
 import type { Session, TrainedModel, TrainRequest } from '../contract/model.ts';

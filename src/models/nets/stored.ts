@@ -3,7 +3,7 @@
 //
 //   means, scales [features]     weights1 [inputs, units], bias1 [units], moments1 [2, units]     weights2, …
 import type { ImageShape } from '../../data/dataset.ts';
-import type { Stored } from '../contract/stored.ts';
+import type { Stored } from '../contract/stored-rules.ts';
 import { netOf } from './build.ts';
 import { itemsOf } from './description.ts';
 import type { Loss } from './loss.ts';

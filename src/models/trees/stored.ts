@@ -5,7 +5,7 @@
 import { sides, tensorOf, type Interval } from './interval.ts';
 import type { NumberLoss } from '../../judging/losses.ts';
 import type { Tensor } from '../contract/model.ts';
-import type { Stored } from '../contract/stored.ts';
+import type { Stored } from '../contract/stored-rules.ts';
 
 /** Conversion of scores to predictions: assembly/trees/judge.ts has the formulas. */
 export const linkCode = {

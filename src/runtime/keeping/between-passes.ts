@@ -5,7 +5,7 @@
 //   several hosts             each has a part, such as the moments of its own gradients; with staleness, updates are
 //                             also in flight. So the run "rests": it ends after the pass, is saved, and restarts.
 import { assert } from '../../base/assert.ts';
-import type { Parts } from '../../program/passes.ts';
+import type { Parts } from '../../program/pass-state.ts';
 import { setupOf, type Stage } from '../context.ts';
 import type { Step } from '../loop.ts';
 import { openKeeping, tellUnsaved } from './keeping.ts';

@@ -4,12 +4,12 @@
 // Scheduled programs declare it with `walkPasses` (src/program/passes.ts), others with `keeps`. Workers' private
 // memory, addresses and random generators never outlive a pass, and every process repeats the setup before the passes.
 // So a run can resume in another process, on another number of threads, with bit-identical results.
-import type { Kept, Parts } from '../../program/passes.ts';
+import type { Kept } from '../../program/passes.ts';
 import type { Stage } from '../context.ts';
 import { ownBuffer, stateBytes } from '../own-state.ts';
 import { copyParts, placesOf, repeatValues, targetsOf } from './places.ts';
 import { copyPieces, makePieces } from './spread.ts';
-import type { PieceSizes, PiecesOf } from '../../program/pass-state.ts';
+import type { PieceSizes, PiecesOf, Parts } from '../../program/pass-state.ts';
 
 /** Warns that --checkpoint cannot save a user's program, and says what the program lacks. */
 export function tellUnsaved({ plan, events }: Stage, remedy: string): void {

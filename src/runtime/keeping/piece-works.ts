@@ -5,7 +5,8 @@
 //   scheduler ── copy ─────────────▶ first worker of each host ── its pieces ──▶ the scheduler's host
 //   scheduler ── save │ restore ───▶ first worker of each host ── Filing ──▶ its supervisor, for which it waits
 import { assert } from '../../base/assert.ts';
-import type { Kept, Spread } from '../../program/passes.ts';
+import type { Kept } from '../../program/passes.ts';
+import type { Spread } from '../../program/pass-state.ts';
 import type { PushContext } from '../../program/program.ts';
 import type { Stage } from '../context.ts';
 import { hostsOf } from '../plan.ts';

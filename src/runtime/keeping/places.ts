@@ -1,8 +1,9 @@
 // Memory of a run that can be part of its saved state: buffers, dense tables, and the state of table reducers.
 import { SystemError } from '../../base/errors.ts';
 import type { Arena } from '../../memory/arena.ts';
-import type { HeldBytes, Kept, Parts } from '../../program/passes.ts';
-import type { TablePlan } from '../../tables/table.ts';
+import type { HeldBytes, Kept } from '../../program/passes.ts';
+import type { Parts } from '../../program/pass-state.ts';
+import type { TablePlan } from '../../tables/types.ts';
 import { bytesOf, ownBuffer, stateBytes } from '../own-state.ts';
 import { partitionsOf, type RunPlan } from '../plan.ts';
 

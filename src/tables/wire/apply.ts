@@ -1,11 +1,12 @@
 // Adds the deltas of payloads to the rows of tables. The payloads must have passed checkPayload.
 import { assert } from '../../base/assert.ts';
-import { notFinite, type FoldPlace } from '../fold.ts';
+import { notFinite } from '../fold.ts';
 import { reduceEntries, reduceRows, reduceSpan } from '../reduce.ts';
 import { mergeSparseRow } from '../sparse-rows.ts';
-import type { TablePlan } from '../table.ts';
+import type { TablePlan, FoldPlace } from '../types.ts';
 import { bodyOf, encodings, sectionKind, sectionsOf, type Section } from './format.ts';
 import { stageOf } from './writer.ts';
+import { recordKind } from '../delta-log.ts';
 
 /** Rows that a payload has changed: a range, or a list. */
 export type Touched =
@@ -59,7 +60,8 @@ function addSparse(place: FoldPlace, staged: Staged, clock: number): void {
     const count = i32[counts / 4 + i] ?? 0;
     const first = i32[keys / 4 + i] ?? 0;
     const at = { keys: columns + 4 * done, values: values + 4 * done };
-    const bad = mergeSparseRow(merge, table, { table: table.id, kind: 2, first, count, ...at });
+    const record = { table: table.id, kind: recordKind.entries, first, count, ...at };
+    const bad = mergeSparseRow(merge, table, record);
     if (bad >= 0) throw notFinite(table, bad, clock);
     done += count;
   }

@@ -11,10 +11,11 @@
 // A value takes 4 bytes (f32 or i32, like its table), or 2 bytes if the encoding is f16 or bf16.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import type { RowRange } from '../fold.ts';
-import type { TablePlan } from '../table.ts';
+import type { TablePlan, RowRange } from '../types.ts';
 
 export const HEADER_BYTES = 16;
+/** Bytes of a section's header, padding, and other parts that are not values. */
+export const SLACK_BYTES = 64;
 export const sectionKind = { range: 0, rows: 1, entries: 2, part: 3 } as const;
 
 /** Encodings of values. f16 and bf16 are for f32 tables; integers are always exact. */

@@ -1,12 +1,13 @@
 // Re-applies this host's own deltas to rows that were just overwritten: from sent payloads, and from the accumulator.
 import { assert } from '../../base/assert.ts';
-import { notFinite, type FoldPlace } from '../fold.ts';
+import { notFinite } from '../fold.ts';
 import { mergeSparseRow, sparseRow } from '../sparse-rows.ts';
-import type { TablePlan } from '../table.ts';
+import type { TablePlan, FoldPlace } from '../types.ts';
 import { stageSection, type Staged } from './apply.ts';
 import { sectionKind, sectionsOf, viewOf, type Section } from './format.ts';
 import { lowerBound, type Part, type WrittenRows } from './written-rows.ts';
 import { stageOf } from './writer.ts';
+import { recordKind } from '../delta-log.ts';
 
 /** Target rows in a dense table. Row `picks[i]` of the values is added to row `rows[i]`. */
 type Picked = { readonly rows: Int32Array; readonly picks: Int32Array };
@@ -119,7 +120,7 @@ function addEntries(values: Values, { row, count, ...at }: Entries): void {
   if (count === 0) return;
   let bad: number;
   if (table.layout === 'sparse') {
-    const record = { table: table.id, kind: 2, first: row, count };
+    const record = { table: table.id, kind: recordKind.entries, first: row, count };
     const keys = { keys: at.columns, values: at.values };
     bad = mergeSparseRow(stageOf(place).merge, table, { ...record, ...keys });
   } else {

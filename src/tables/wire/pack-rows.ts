@@ -3,10 +3,9 @@
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import type { FoldPlace } from '../fold.ts';
 import { mergeSparseRow } from '../sparse-rows.ts';
-import type { TablePlan } from '../table.ts';
-import { encodings, HEADER_BYTES, sectionKind, widthOf } from './format.ts';
+import type { TablePlan, FoldPlace } from '../types.ts';
+import { encodings, HEADER_BYTES, sectionKind, widthOf, SLACK_BYTES } from './format.ts';
 import { listRows, stageOf, type Writer } from './writer.ts';
 import { align } from '../../memory/address.ts';
 
@@ -158,7 +157,7 @@ export function packWideRow(writer: Writer, source: Source, row: number): void {
   const { table, encoding } = source;
   const { counts, entryRows, entryCounts } = stageOf(place);
   const { i32 } = place.arena;
-  const most = 4 * Math.floor((limits.wireBytes - 64) / 16);
+  const most = 4 * Math.floor((limits.wireBytes - SLACK_BYTES) / 16);
   for (let column = 0; column < table.columns; column += most) {
     const n = Math.min(most, table.columns - column);
     // A range of columns is packed like a table with one row.

@@ -1,8 +1,8 @@
 // Sets rows of other hosts to the values that their owner sent. Then adds this host's own deltas that the values do not
 // contain yet, so that a host reads its own writes.
 import { assert } from '../../base/assert.ts';
-import type { FoldPlace } from '../fold.ts';
-import { directoryBytes, type TablePlan } from '../table.ts';
+import { directoryBytes } from '../table.ts';
+import type { TablePlan, FoldPlace } from '../types.ts';
 import { addSection, stageSection, touchedBy, type Staged, type Touched } from './apply.ts';
 import { addAccumulated, addReplay } from './overlay.ts';
 import { openWrittenRows, type WrittenRows } from './written-rows.ts';

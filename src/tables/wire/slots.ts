@@ -3,12 +3,12 @@
 // row at a time.
 import { assert } from '../../base/assert.ts';
 import { recordKind, type DeltaLog, type DeltaRecord } from '../delta-log.ts';
-import { notFinite, type FoldPlace, type RowRange } from '../fold.ts';
+import { notFinite } from '../fold.ts';
 import type { RowCache } from '../row-cache.ts';
-import type { TablePlan } from '../table.ts';
+import type { TablePlan, FoldPlace, RowRange } from '../types.ts';
 import { stageSection, type Staged } from './apply.ts';
 import { markedRows } from './deltas.ts';
-import { encodings, sectionKind, sectionsOf, type Section } from './format.ts';
+import { encodings, sectionKind, sectionsOf, SLACK_BYTES, type Section } from './format.ts';
 import { packListed } from './pack-rows.ts';
 import { openWriter, stageOf } from './writer.ts';
 
@@ -72,9 +72,6 @@ export function foldSlots(
     }
   }
 }
-
-/** Bytes of a section's header, padding, and other parts that are not values. */
-const SLACK_BYTES = 64;
 
 /**
  * Takes the deltas of the marked rows of `range` out of the accumulator and clears their marks. Unlike takeDeltas, it

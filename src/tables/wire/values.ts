@@ -2,9 +2,8 @@
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
 import { recordKind, type DeltaLog, type DeltaRecord } from '../delta-log.ts';
-import type { FoldPlace, RowRange } from '../fold.ts';
-import type { TablePlan } from '../table.ts';
-import { encodings, sectionKind } from './format.ts';
+import type { TablePlan, FoldPlace, RowRange } from '../types.ts';
+import { encodings, sectionKind, SLACK_BYTES } from './format.ts';
 import { packListed, packNumbers, packRange, packWideRow } from './pack-rows.ts';
 import { openWriter, stageOf, type Writer } from './writer.ts';
 
@@ -20,9 +19,6 @@ export function packValues(
   else packRange(writer, source, rows.first, rows.last);
   return writer.finish();
 }
-
-/** Bytes of a section's header, padding, and other parts that are not values. */
-const SLACK_BYTES = 64;
 
 /** Packs a record of listed rows, in their order, since a row may be listed twice. */
 function packRowsRecord(

@@ -3,7 +3,7 @@
 //
 //   scratch = stage (wireBytesMax) │ values, decoded or not yet (2 ×) │ lists (1 ×) │ rows to merge
 import { limits } from '../../base/limits.ts';
-import type { FoldPlace } from '../fold.ts';
+import type { FoldPlace } from '../types.ts';
 import { HEADER_BYTES, padded, type Section } from './format.ts';
 
 const LIST_BYTES = 256 * 1024;

@@ -96,7 +96,7 @@ test('lasso: a warning tells that units alone have left columns out, and what he
       (await fit(host, { ...data, values: rows }, { standardize })).warnings.join();
     assert.match(
       await told(apart, false),
-      /^\d+ of 12 columns are left out, those of small.*--standardize/,
+      /^\d+ of 12 columns are left out, and columns with small.*--standardize/,
     );
     assert.is(await told(apart, true), '');
     assert.is(await told(values, false), '');

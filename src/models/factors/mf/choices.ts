@@ -5,10 +5,8 @@
 //
 // The directions are found on a sample of the users, since more users change them little. The last turn takes all
 // users, so that each item gets a row, however rare it is. Each solver supplies its own loop over the ratings.
-import { align } from '../../../memory/address.ts';
-import type { BufferSpec } from '../../../program/program.ts';
 import { onParts, onStratum, runPhase, type Run, type Scheduler, type Walk } from '../../parts.ts';
-import { openTall, tallBytes } from '../tall.ts';
+import { openTall } from '../tall.ts';
 import {
   codeOf,
   mfShape,
@@ -18,49 +16,18 @@ import {
   sides,
   type MfOptions,
   type Side,
-  type Sized,
 } from './layout.ts';
-import type { MfContext } from './prepare.ts';
+import type { MfContext } from './context.ts';
 import { idsOf, makePiece, passItems, rowsOf, showItems } from './spread.ts';
+import { choiceRank, choiceBytes, choiceLanes } from './choice-sizes.ts';
+import { call } from '../../call.ts';
 
 /** Approximate number of ratings in the sample. */
 const sampleRatings = 500_000;
 /** Turns on the sample. */
 const sampleTurns = 3;
-/**
- * Maximum number of choice factors. More would hardly improve the ranking, and cost memory and time. 31 leaves room in
- * a row of 32 floats for one extra direction, which measures the noise.
- */
-const rankMax = 31;
 /** Directions weaker than this share of the mean strength count as noise, even if there are few of them. */
 const noiseShare = 0.25;
-
-/** Memory limit for the choice rows of all users and items. In very large models the main factors need the memory. */
-const rowsBytesMax = 2 ** 29;
-
-/** Floats in a row: the factors, and at least one more direction, whose strength measures the noise. */
-function choiceLanes(setup: Sized): number {
-  const { users, items } = ratingsOf(setup);
-  const room = Math.floor(rowsBytesMax / 16 / (users + items)) * 4;
-  return Math.min(align(Math.min(setup.options.rank, rankMax) + 1, 4), Math.max(4, room));
-}
-
-export const choiceRank = (setup: Sized): number =>
-  Math.min(setup.options.rank, rankMax, choiceLanes(setup) - 1);
-
-/** Bytes of a row. 0 for implicit feedback, where the main factors already rank items. */
-export const choiceBytes = (setup: Sized): number =>
-  setup.options.implicit ? 0 : choiceLanes(setup) * 4;
-
-export function choiceBuffers(setup: Sized, grid: number): readonly BufferSpec[] {
-  const bytes = choiceBytes(setup);
-  if (bytes === 0) return [];
-  return [
-    { name: 'choiceMoments', bytes: (grid * bytes * bytes) / 4 },
-    { name: 'choiceTurn', bytes: (bytes * bytes) / 4 },
-    { name: 'choiceWork', bytes: tallBytes(bytes / 4) },
-  ];
-}
 
 /**
  * Writes the matrix that orthonormalises the item rows. In the last turn it yields the final factors instead: each
@@ -106,7 +73,17 @@ export const choicePhases = {
     for (const side of sides) makePiece(ctx, `${side}Choices`, { side, part, each });
     const { rows, rowBytes, count } = itemsIn(ctx, part);
     const { ids } = idsOf(ctx, 'item', part);
-    ctx.kernels.mf_start_rows(count, rowBytes, rowBytes / 4, ctx.seed, 1, -1, ids, 0, rows);
+    call(ctx, 'mf_start_rows', {
+      n: count,
+      rowBytes,
+      lanes: rowBytes / 4,
+      seed: ctx.seed,
+      spread: 1,
+      one: -1,
+      ids,
+      sums: 0,
+      rows,
+    });
   },
   turnMoments(ctx: MfContext, part: number) {
     const { rows, rowBytes, count } = itemsIn(ctx, part);
@@ -160,7 +137,7 @@ export const gridChoicePhases = {
     block: number,
     { side, share }: { readonly side: Side; readonly share: number },
   ) {
-    const { kernels, arena } = ctx;
+    const { arena } = ctx;
     const { grid } = ctx.state.shape;
     const [row, column] = [Math.floor(block / grid), block % grid];
     const rowBytes = choiceBytes(ctx);
@@ -169,10 +146,14 @@ export const gridChoicePhases = {
     const own = side === 'user' ? users : items;
     // The first stratum (the diagonal) starts new sums, so the rows are cleared.
     if (row === column) arena.wipe(own.rows, own.count * rowBytes);
-    const { runs, runCount, ix, values } = openGridBlock(ctx, block);
-    const end = Math.ceil(users.count * share);
-    const choose = side === 'user' ? kernels.mf_choice_users : kernels.mf_choice_items;
-    choose(runCount, end, rowBytes, runs, ix, values, users.rows, items.rows, codeOf(ctx));
+    call(ctx, side === 'user' ? 'mf_choice_users' : 'mf_choice_items', {
+      ...openGridBlock(ctx, block),
+      end: Math.ceil(users.count * share),
+      rowBytes,
+      users: users.rows,
+      items: items.rows,
+      code: codeOf(ctx),
+    });
     passItems(ctx, 'itemChoices', block);
   },
   showChoices(ctx: MfContext, part: number) {

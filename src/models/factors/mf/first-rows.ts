@@ -18,7 +18,7 @@ import {
   type Walk,
 } from '../../parts.ts';
 import { rangeOf } from '../../../base/ranges.ts';
-import { choiceBytes } from './choices.ts';
+import { choiceBytes } from './choice-sizes.ts';
 import {
   codeOf,
   mfShape,
@@ -27,27 +27,13 @@ import {
   resultOf,
   type MfOptions,
   type Side,
+  type FirstRows,
+  type FirstSide,
 } from './layout.ts';
 import { factsOf } from './packed.ts';
-import type { MfContext } from './prepare.ts';
+import type { MfContext } from './context.ts';
 import { call } from '../../call.ts';
 import { idsOf, makePiece, partRange } from './spread.ts';
-
-/** Addresses in the host's memory. */
-type FirstSide = {
-  /** An i32 array that maps each id of the data to its row in the model, or to −1 if it is new. */
-  readonly known: number;
-  readonly factors: number;
-  /** 0 for a model without biases. */
-  readonly biases: number;
-};
-
-export type FirstRows = {
-  readonly user: FirstSide;
-  readonly item: FirstSide;
-  /** The mean to which the model's biases are added. */
-  readonly mean: number;
-};
 
 /** Address of a tensor, which is loaded first if it is still on disk. 0 if the model has no such tensor. */
 function placed(arena: Arena, { tensors }: TrainedModel, name: string): number {
@@ -136,7 +122,17 @@ function startItems(ctx: MfContext, b: number): void {
   const { count, ids } = idsOf(ctx, 'item', b);
   const rows = makePiece(ctx, 'items', { side: 'item', part: b, each: rowBytes });
   const [one, sums] = [options.bias ? 0 : -1, ctx.pieces(sumsPlace).at(b)];
-  kernels.mf_start_rows(count, rowBytes, lanes, seed, itemSpread, one, ids, sums, rows);
+  call(ctx, 'mf_start_rows', {
+    n: count,
+    rowBytes,
+    lanes,
+    seed,
+    spread: itemSpread,
+    one,
+    ids,
+    sums,
+    rows,
+  });
   // A single host keeps the piece, because the choice factors reuse its memory.
   if (ctx.hosts.length > 1) ctx.pieces(sumsPlace).drop(b);
   beginPart(ctx, 'item', b, { rows, scale: resultOf(ctx, 'scale') });
@@ -148,21 +144,36 @@ function startItems(ctx: MfContext, b: number): void {
 
 /** Initialises the rows of user part a: bias Σ (v − b_i) / (n + 5), factors 0. */
 function startUsers(ctx: MfContext, a: number): void {
-  const { kernels, arena, state, options, seed } = ctx;
+  const { arena, state, options, seed } = ctx;
   const { grid, rowBytes, lanes } = state.shape;
   const { count, ids } = idsOf(ctx, 'user', a);
   const room = state.rooms.take(count * 8);
   const sums = room.at;
   arena.wipe(sums, count * 8);
   for (let b = 0; options.bias && b < grid; b++) {
-    const { runCount, runs, ix, values } = openGridBlock(ctx, a * grid + b);
     // The kernel reads the bias from a row's second float, so the address is shifted down by 4 bytes.
     const rows = biasesOf(ctx, b) - 4;
-    kernels.mf_user_sums(runCount, 4, runs, ix, values, rows, sums, codeOf(ctx));
+    call(ctx, 'mf_user_sums', {
+      ...openGridBlock(ctx, a * grid + b),
+      rowBytes: 4,
+      items: rows,
+      sums,
+      code: codeOf(ctx),
+    });
   }
   const rows = makePiece(ctx, 'users', { side: 'user', part: a, each: rowBytes });
   const one = options.bias ? 1 : -1;
-  kernels.mf_start_rows(count, rowBytes, lanes, seed + 1, 0, one, ids, sums, rows);
+  call(ctx, 'mf_start_rows', {
+    n: count,
+    rowBytes,
+    lanes,
+    seed: seed + 1,
+    spread: 0,
+    one,
+    ids,
+    sums,
+    rows,
+  });
   state.rooms.give(room);
   beginPart(ctx, 'user', a, { rows, scale: resultOf(ctx, 'scale') });
 }

@@ -7,7 +7,7 @@ import { openPieces } from '../../../memory/pieces.ts';
 import type { RunResult } from '../../../supervisor/host.ts';
 import type { Session, Tensor } from '../../contract/model.ts';
 import { bufferOf } from '../../contract/run.ts';
-import { choiceBytes, choiceRank } from './choices.ts';
+import { choiceBytes, choiceRank } from './choice-sizes.ts';
 import { mfShape, resultOf, type Side } from './layout.ts';
 import type { programOptions } from './options.ts';
 import { call } from '../../call.ts';

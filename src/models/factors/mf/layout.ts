@@ -1,4 +1,4 @@
-// The memory layout of matrix factorization: shapes, and the buffers that its phases share.
+// The memory layout of matrix factorization: options, shapes, and access to the buffers (buffers.ts).
 //
 //   row of a user   [b_u, 1, f_1 … f_rank, 0…]     row of an item   [1, b_i, f_1 … f_rank, 0…]
 //   without biases  [f_1 … f_rank, 0…]             K = lanes padded to 4
@@ -6,16 +6,26 @@
 //   grid buffer, one line of 32 bytes per block (a, b), at (a·G + b)·32:
 //     { runs, runCount, ix, values, count, unit, bytes }   counts and offsets, i32; unit, bytes: see array-store.ts
 import { assert } from '../../../base/assert.ts';
-import { limits } from '../../../base/limits.ts';
 import type { Dataset, Ratings } from '../../../data/dataset.ts';
 import { align, readAddress, readInteger } from '../../../memory/address.ts';
-import type { BufferSpec, Context, Setup } from '../../../program/program.ts';
-import { countBuffer } from '../../host-counts.ts';
-import { storeEnds, type ArrayStore } from './array-store.ts';
-import { choiceBuffers } from './choices.ts';
-import type { FirstRows } from './first-rows.ts';
-import { rankBuffers } from './ranking.ts';
-import { shownBuffers } from './spread.ts';
+import type { Context, Setup } from '../../../program/program.ts';
+import type { ArrayStore } from './array-store.ts';
+
+/** One side of a trained model for a warm start: addresses in the host's memory. */
+export type FirstSide = {
+  /** An i32 array that maps each id of the data to its row in the model, or to −1 if it is new. */
+  readonly known: number;
+  readonly factors: number;
+  /** 0 for a model without biases. */
+  readonly biases: number;
+};
+
+export type FirstRows = {
+  readonly user: FirstSide;
+  readonly item: FirstSide;
+  /** The mean to which the model's biases are added. */
+  readonly mean: number;
+};
 
 export type MfOptions = {
   readonly rank: number;
@@ -114,54 +124,9 @@ export function openGridBlock(
   };
 }
 
-export function mfBuffers(setup: Setup<MfOptions>): readonly BufferSpec[] {
-  const shape = mfShape(setup);
-  return [
-    ...commonBuffers(setup, shape),
-    { name: 'code', bytes: 16 },
-    { name: 'grid', bytes: shape.grid * shape.grid * gridLine },
-    { name: 'losses', bytes: shape.grid * shape.grid * 8 },
-    { name: 'penalties', bytes: shape.grid * 8 },
-  ];
-}
-
 /** Bytes of the rating counts of all users and items: │ users × i32 │ items × i32 │. */
 export const countBytes = (setup: { readonly data: Dataset }): number =>
   (sizeOf(setup, 'user') + sizeOf(setup, 'item')) * 4;
-
-export function commonBuffers(
-  setup: Setup<MfOptions>,
-  { grid, rowBytes }: Pick<MfShape, 'grid' | 'rowBytes'>,
-): readonly BufferSpec[] {
-  const { options } = setup;
-  const { blocks, users, items } = ratingsOf(setup);
-  const chunks = blocks.length;
-  const testChunks = options.test?.blocks.length ?? 0;
-  const perSide = sides.flatMap((side) => [
-    // `Rank` maps an id to its row, and `Part` maps a row to its part. Every host needs both to sort the ratings.
-    { name: `${side}Rank`, bytes: sizeOf(setup, side) * 4 },
-    { name: `${side}Part`, bytes: sizeOf(setup, side) * 4 },
-    { name: `${side}Starts`, bytes: (grid + 1) * 4 },
-  ]);
-  // A range of rows, and their ids: laid.ts.
-  const laidBytes = Math.min(limits.savedBytes, Math.max(users, items) * options.rank * 4);
-  return [
-    ...perSide,
-    countBuffer(setup, countBytes(setup)),
-    { name: 'chunkSums', bytes: chunks * 16 },
-    { name: 'chunkSteps', bytes: chunks * 4 },
-    { name: 'chunkEnds', bytes: chunks * grid * 4 },
-    { name: 'testEnds', bytes: testChunks * grid * 4 },
-    { name: 'testSums', bytes: testChunks * grid * 16 },
-    ...(options.test === undefined ? [] : rankBuffers(grid, items)),
-    ...shownBuffers(setup, rowBytes),
-    ...choiceBuffers(setup, grid),
-    { name: 'results', bytes: resultsBytes },
-    { name: 'places', bytes: grid * 4 },
-    { name: 'laid', bytes: 2 * Math.max(options.rank * 4, laidBytes) },
-    storeEnds,
-  ];
-}
 
 export const resultsBytes = 80;
 /** f64 cells of the results buffer. */

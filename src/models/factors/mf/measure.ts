@@ -1,7 +1,8 @@
 // The test error of matrix factorization during training.
 import { everywhere, onParts, runPhase, type Run, type Scheduler, type Walk } from '../../parts.ts';
 import { resultOf, setResults, type MfOptions } from './layout.ts';
-import { ownRatings, testSegments, type MfContext } from './prepare.ts';
+import { ownRatings, testSegments } from './prepare.ts';
+import type { MfContext } from './context.ts';
 import { predictRatings } from './predict.ts';
 import { placeOfAll, shownAt } from './spread.ts';
 

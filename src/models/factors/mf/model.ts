@@ -14,12 +14,13 @@ import type { NumberPredictions } from '../../contract/predictions.ts';
 import type { RunResult } from '../../../supervisor/host.ts';
 import { bufferOf, cellsOf, run, runHere, totalsOf } from '../../contract/run.ts';
 import { auditMetrics, type Session, type TrainedModel } from '../../contract/model.ts';
-import { choiceRank } from './choices.ts';
+import { choiceRank } from './choice-sizes.ts';
 import { packCounts, packRated } from './counts.ts';
 import { firstRowsOf } from './first-rows.ts';
 import { resultOf, type Side } from './layout.ts';
 import { checkShape } from '../../contract/begin.ts';
-import { defineModel, type Learnt } from '../../contract/define.ts';
+import { defineModel } from '../../contract/define.ts';
+import type { Learnt } from '../../contract/learnt.ts';
 import { laidFactors } from './laid.ts';
 import { mfNeeds, mfWrites } from './needs.ts';
 import {
@@ -201,7 +202,7 @@ export const mf = defineModel({
   everyday: ['rank', 'lambda', 'implicit', 'passes'],
   input: 'ratings',
   takesPairs: ({ implicit }) => implicit,
-  defaultPasses: `${defaultPasses.sgd} (sgd; up to 40 of few ratings), ${defaultPasses.als} (als, ccd)`,
+  defaultPasses: `${defaultPasses.sgd} (sgd; up to 40 with few ratings), ${defaultPasses.als} (als, ccd)`,
   tolerance: leastFall(defaultTolerance),
   options,
   unused: unusedOf,

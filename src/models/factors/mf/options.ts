@@ -49,7 +49,10 @@ export const options = {
   ),
   nonNegative: flag('als, ccd: factors of at least 0', false),
   implicit: byData(
-    flag('ratings are counts, such as purchases, and missing ones doubtful zeros', false),
+    flag(
+      'ratings are counts, such as purchases; missing ones are zeros with low confidence',
+      false,
+    ),
     'yes for files without ratings',
   ),
   confidence: number('implicit: a count of r has the confidence 1 + confidence·r', {
@@ -66,7 +69,7 @@ export const options = {
     ['cyclic', 'static', 'random', 'dynamic'],
   ),
   continuation: flag(
-    'als, ccd: begin with the penalty that keeps noise out, and go down to lambda',
+    'als, ccd: start with a larger penalty, which suppresses noise, and lower it to --lambda',
     true,
   ),
   learningRate: number('sgd: first step size on normalized ratings, falls to 0', {

@@ -5,7 +5,7 @@ import { sizeOf } from '../../../data/tensors.ts';
 import type { Arena } from '../../../memory/arena.ts';
 import { openRows, type FiledTensor } from '../../contract/filed-rows.ts';
 import type { Session, Tensor, TrainedModel } from '../../contract/model.ts';
-import type { Stored } from '../../contract/stored.ts';
+import type { Stored } from '../../contract/stored-rules.ts';
 import { runsOf, windowsOf } from '../../contract/windows.ts';
 import { align } from '../../../memory/address.ts';
 import { likedFrom } from './ranking.ts';

@@ -4,8 +4,8 @@
 import type { Range } from '../../../base/ranges.ts';
 import type { RatingBlock } from '../../../data/dataset.ts';
 import { ownRatingReader, triple, type RatingReader } from '../../../data/rows/rating-reader.ts';
-import { openRooms, type Rooms } from '../../../data/rows/rooms.ts';
-import type { Context, PushContext } from '../../../program/program.ts';
+import { openRooms } from '../../../data/rows/rooms.ts';
+import type { Context } from '../../../program/program.ts';
 import { addCounts, openCounts, sumCounts } from '../../host-counts.ts';
 import {
   everywhere,
@@ -18,7 +18,7 @@ import {
   type Scheduler,
   type Walk,
 } from '../../parts.ts';
-import { openArrayStore, type ArrayStore } from './array-store.ts';
+import { openArrayStore } from './array-store.ts';
 import {
   countBytes,
   gridLine,
@@ -35,20 +35,7 @@ import {
 } from './layout.ts';
 import { call } from '../../call.ts';
 import { partRange, placePart } from './spread.ts';
-
-export type MfContext = PushContext<MfOptions, MfState>;
-export type MfState = {
-  readonly shape: MfShape;
-  readonly host: number;
-  /** Addresses of this worker's counts, and of its scratch memory for sorting a chunk. */
-  readonly counts: number;
-  readonly work: number;
-  readonly ratings: RatingReader;
-  readonly testRatings: RatingReader;
-  readonly store: ArrayStore;
-  /** Temporary memory of this thread. */
-  readonly rooms: Rooms;
-};
+import type { MfState, MfContext } from './context.ts';
 
 export function startWorker(
   ctx: Context<MfOptions> & { readonly worker: number },
@@ -180,7 +167,17 @@ export function* orderSides(
     const [size, seed, counts] = [sizeOf(ctx, side), seeds[side], countsOf(ctx)[side]];
     const [order, rank, sorted, starts] = [orders[side], at('Rank'), at('Part'), at('Starts')];
     const cut = (cost: number) =>
-      ctx.kernels.mf_order(size, grid, seed, cost, counts, order, rank, sorted, starts);
+      call(ctx, 'mf_order', {
+        n: size,
+        G: grid,
+        seed,
+        each: cost,
+        counts,
+        order,
+        rank,
+        sorted,
+        starts,
+      });
     cut(each);
     const sizes = Array.from({ length: grid }, (_, part) => {
       const { first, last } = partRange(ctx, side, part);

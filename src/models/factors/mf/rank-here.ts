@@ -18,6 +18,7 @@ import {
   rankingMetrics,
   rankUsers,
 } from './ranking.ts';
+import { placeIntegers } from '../../../data/lists.ts';
 
 /** Byte offsets of the users' rows and lists, in the order of the users, and of the items' rows. */
 type MfRankOptions = {
@@ -92,13 +93,6 @@ function itemsOf(
   return [...found.values()];
 }
 
-/** Copies integers into the arena, and returns their address. */
-function place({ host }: Session, numbers: ArrayLike<number>): number {
-  const at = host.arena.allocate(numbers.length * 4 + 16);
-  host.arena.i32.set(numbers, at / 4);
-  return at;
-}
-
 /** Items by descending count of training ratings. Older models lack the counts, so `seen` is counted instead. */
 async function popularOf(session: Session, trained: TrainedModel, seen: Ratings) {
   const { items } = factsOf(trained);
@@ -130,6 +124,7 @@ export async function rankHere(
   const liked = itemsOf(session, data, { least, users });
   const known = itemsOf(session, seen, { least: -Infinity, users });
   const lists = users.flatMap((_, i) => [liked[i]!, known[i]!]);
+  const { arena } = session.host;
   let end = 0;
   const factors = rankingFactors(trained);
   const options: MfRankOptions = {
@@ -137,12 +132,12 @@ export async function rankHere(
     rowBytes: rowBytesOf(factors),
     userRows: packRows(session, trained, 'user', { factors, only: users }),
     itemRows: packRows(session, trained, 'item', { factors }),
-    popular: place(session, await popularOf(session, trained, seen)),
-    ends: place(
-      session,
+    popular: placeIntegers(arena, await popularOf(session, trained, seen)),
+    ends: placeIntegers(
+      arena,
       lists.map((list) => (end += list.length)),
     ),
-    lists: place(session, lists.flat()),
+    lists: placeIntegers(arena, lists.flat()),
     users: users.length,
   };
   const done = await runHere(session, mfRank, { data, options });

@@ -1,9 +1,10 @@
 // Ranking metrics at the end of a training with a test set, computed for one part of the users at a time: ranking.ts.
 import { readInteger } from '../../../memory/address.ts';
 import type { Scheduler } from '../../parts.ts';
-import { choiceBytes } from './choices.ts';
+import { choiceBytes } from './choice-sizes.ts';
 import { ratingsOf, type MfOptions } from './layout.ts';
-import { countsOf, segments, testSegments, type MfContext } from './prepare.ts';
+import { countsOf, segments, testSegments } from './prepare.ts';
+import type { MfContext } from './context.ts';
 import {
   byPopularity,
   evenly,
@@ -15,7 +16,8 @@ import {
 } from './ranking.ts';
 import { readLine } from './rows/layout.ts';
 import { needsOf } from './rows/near.ts';
-import { openPart, type RowsContext } from './rows/prepare.ts';
+import { openPart } from './rows/prepare.ts';
+import type { RowsContext } from './rows/context.ts';
 import { partRange, placeOfAll, shownAt } from './spread.ts';
 
 /** Returns the items that a user has rated in the training data. */

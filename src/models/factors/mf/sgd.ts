@@ -41,7 +41,6 @@ import { firstPhases, startRows } from './first-rows.ts';
 import {
   codeOf,
   lambdaFor,
-  mfBuffers,
   mfShape,
   openGridBlock,
   partItemsMax,
@@ -58,16 +57,10 @@ import {
   type MfOptions,
   type Side,
 } from './layout.ts';
+import { mfBuffers } from './buffers.ts';
 import { sortTests, testError, testPhases } from './measure.ts';
-import {
-  buildPart,
-  commonPhases,
-  countRatings,
-  orderSides,
-  startWorker,
-  type MfContext,
-  type MfState,
-} from './prepare.ts';
+import { buildPart, commonPhases, countRatings, orderSides, startWorker } from './prepare.ts';
+import type { MfContext, MfState } from './context.ts';
 import { orderPopular, rankGridPart, sumRanks } from './rank.ts';
 import { offerBytes, offered } from './ranking.ts';
 import { call } from '../../call.ts';
@@ -109,7 +102,18 @@ function makeRates(ctx: MfContext, side: Side, part: number): void {
   const { shrinkage: c } = ctx.options;
   const mean = ratingsOf(ctx).count / sizeOf(ctx, side);
   const times = isItem ? ctx.state.shape.grid * slices : 1;
-  ctx.kernels.mf_rates(count, isItem, lambda, c, mean, times, counts, base, decay, prior);
+  call(ctx, 'mf_rates', {
+    n: count,
+    items: isItem,
+    lambda,
+    c,
+    meanCount: mean,
+    slices: times,
+    counts,
+    base,
+    decay,
+    prior,
+  });
 }
 
 /** Step size η, and w, the weight of the prior. */
@@ -124,7 +128,7 @@ function workOnBlock(
   block: number,
   { step, shows }: { readonly step: Step | undefined; readonly shows: boolean },
 ): void {
-  const { kernels, arena, state, options } = ctx;
+  const { arena, state, options } = ctx;
   const { grid, rowBytes } = state.shape;
   const [row, column] = [Math.floor(block / grid), block % grid];
   const { runs, runCount, ix, values } = openGridBlock(ctx, block);
@@ -153,7 +157,16 @@ function workOnBlock(
   };
   const loss = step
     ? train(step)
-    : kernels.mf_block_error(runCount, rowBytes, runs, ix, values, users.rows, items.rows, code);
+    : call(ctx, 'mf_block_error', {
+        runCount,
+        rowBytes,
+        runs,
+        ix,
+        values,
+        users: users.rows,
+        items: items.rows,
+        code,
+      });
   arena.f64[ctx.buffer('losses') / 8 + block] = loss;
   ctx.share('losses', block * 8, 8);
   if (shows) showItems(ctx, column, { name: 'items', rowBytes });

@@ -11,7 +11,8 @@ import { createPrng } from '../../../base/prng.ts';
 import { partitionsFor } from '../../../base/world.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import { checkShape, tensorAt } from '../../contract/begin.ts';
-import { defineModel, type Learnt } from '../../contract/define.ts';
+import { defineModel } from '../../contract/define.ts';
+import type { Learnt } from '../../contract/learnt.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../contract/model.ts';
 import { bufferBytes } from '../../contract/needs.ts';
 import {

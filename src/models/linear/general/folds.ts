@@ -3,7 +3,7 @@
 import type { Samples } from '../../../data/dataset.ts';
 import { judgeLoss, type NumberLoss } from '../../../judging/losses.ts';
 import { crossSplits } from '../../../judging/splits.ts';
-import type { Learnt, Train } from '../../contract/define.ts';
+import type { Learnt, Train } from '../../contract/learnt.ts';
 import type { Session, TrainRequest } from '../../contract/model.ts';
 import type { PathPoint, ValuesOf } from '../../contract/options.ts';
 import type { elasticNetOptions } from '../lasso/options.ts';

@@ -11,7 +11,7 @@
 import { refuse } from '../../../base/errors.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import type { NumberLoss } from '../../../judging/losses.ts';
-import type { Learnt } from '../../contract/define.ts';
+import type { Learnt } from '../../contract/learnt.ts';
 import type { Session, TrainRequest } from '../../contract/model.ts';
 import { checkTargets } from '../../contract/number-loss.ts';
 import type { ValuesOf } from '../../contract/options.ts';

@@ -12,7 +12,8 @@ import {
   type LaneName,
 } from './layout.ts';
 import { placesBytes, writePlaces } from '../shared/gram.ts';
-import { solveAt, startSolver, type Phases } from './solver.ts';
+import { solveAt, startSolver } from './solver.ts';
+import type { Phases } from './solver-state.ts';
 import { perform, wholeOwn } from './work.ts';
 
 export type FoldPlaces = {

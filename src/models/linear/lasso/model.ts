@@ -21,7 +21,8 @@ import type { Solved } from './independent.ts';
 import { fact, factCells, result, resultCells, type LassoOptions } from './layout.ts';
 import { tensorAt } from '../../contract/begin.ts';
 import { checkExposure } from '../../contract/number-loss.ts';
-import { defineModel, type Learnt } from '../../contract/define.ts';
+import { defineModel } from '../../contract/define.ts';
+import type { Learnt } from '../../contract/learnt.ts';
 import {
   elasticNetOptions,
   lambdaBy,
@@ -137,7 +138,8 @@ function tellOfUnits(
   const [least = 0] = varying;
   if ((varying.at(-1) ?? 0) <= unitsApart * least) return;
   const out = `${varying.length - nonzeros} of ${varying.length} columns are left out`;
-  session.warn(`${out}, those of small numbers first: --standardize makes all count alike`);
+  const why = 'columns with small values are dropped first';
+  session.warn(`${out}, and ${why}: --standardize puts all on the same scale`);
 }
 
 async function solveJointly(

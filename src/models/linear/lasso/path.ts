@@ -2,7 +2,8 @@
 // each λ is another. `keptParts` has the state that a pass leaves to the next one.
 import { SystemError } from '../../../base/errors.ts';
 import type { Progress } from '../../../program/events.ts';
-import type { Parts, Passes } from '../../../program/passes.ts';
+import type { Passes } from '../../../program/passes.ts';
+import type { Parts } from '../../../program/pass-state.ts';
 import type { Stepping } from '../../phases.ts';
 import { call } from '../../call.ts';
 import { lambdasOf } from '../shared/lambdas.ts';
@@ -19,17 +20,8 @@ import {
   resultsBytes,
   type Lane,
 } from './layout.ts';
-import {
-  gradient,
-  largestSlope,
-  solveAt,
-  standingOf,
-  startSolver,
-  takeChanges,
-  type Phases,
-  type Solver,
-  type Standing,
-} from './solver.ts';
+import { gradient, largestSlope, solveAt, standingOf, startSolver, takeChanges } from './solver.ts';
+import type { Phases, Solver, Standing } from './solver-state.ts';
 import type { LassoWork } from './work.ts';
 
 type Works<T> = Stepping<LassoWork, void, T>;

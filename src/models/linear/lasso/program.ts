@@ -19,7 +19,7 @@ import { openFiled, type Filed } from './filed.ts';
 import { solveFolds, type OwnVectors } from './folds.ts';
 import { bufferName, lassoBuffers, shapeOf, type Lane, type LassoOptions } from './layout.ts';
 import { solveAll, type Job } from './path.ts';
-import type { Phases } from './solver.ts';
+import type { Phases } from './solver-state.ts';
 import { perform, shareOut, wholeOwn, type LassoWork } from './work.ts';
 
 /** State of a worker: its memory for columns in a file, and for the folds that it solves alone. */

@@ -18,12 +18,9 @@ import { call } from '../../call.ts';
 import { cell, columnVectors, listOf, sumCell, type Lane, type Survivors } from './layout.ts';
 import { canSweep, sweepColumns } from './sweeps.ts';
 import { createChooser, type Chooser } from './choose.ts';
-import type { LassoPhase } from './work.ts';
 import { grow } from './working-set.ts';
 import type { PathPoint } from '../../contract/options.ts';
-
-/** Phases for the workers. The generator goes on when all workers are done with a phase. */
-export type Phases<T> = Generator<LassoPhase, T, void>;
+import type { Phases, Standing, Solver, Penalty } from './solver-state.ts';
 
 export type Solved = Pick<PathPoint, 'lambda' | 'objective' | 'gap' | 'nonzeros'> & {
   /** Number of blocks solved for this λ. */
@@ -32,36 +29,12 @@ export type Solved = Pick<PathPoint, 'lambda' | 'objective' | 'gap' | 'nonzeros'
   readonly held: number;
 };
 
-/** State that the next λ needs, besides the vectors of the lane. */
-export type Standing = {
-  /** Number of slots in use. */
-  used: number;
-  /** True if more variables were nonzero than the working set has slots. */
-  partial: boolean;
-  /** True once sweeps over the columns have replaced blocks. */
-  sweeping: boolean;
-  updates: number;
-};
-
-export type Solver = Standing & {
-  readonly lane: Lane;
-  /** Chooses the variables that join the working set for the current λ. */
-  chooser: Chooser;
-  /** Number of rows that are not held out. `scale`: ‖y‖²/2n, where y is centred if there is an intercept. */
-  readonly n: number;
-  readonly scale: number;
-  readonly labelMean: number;
-  readonly varying: number;
-};
-
 export const standingOf = ({ used, partial, sweeping, updates }: Standing): Standing => {
   return { used, partial, sweeping, updates };
 };
 
 const chooserFor = ({ options, shape, seed }: Lane): Chooser =>
   createChooser(options.schedule, shape.columns, seed);
-
-export type Penalty = { readonly l1: number; readonly l2: number };
 
 /**
  * A block is solved until its gap is this share of the previous gap. More precision would not help, as the next

@@ -7,7 +7,7 @@
 import { assert } from '../../../base/assert.ts';
 import { gramNewMax } from '../shared/gram.ts';
 import { gramPartBytes, type Lane } from './layout.ts';
-import type { Penalty, Phases, Solver } from './solver.ts';
+import type { Penalty, Phases, Solver } from './solver-state.ts';
 import { canSweep } from './sweeps.ts';
 import { turnsOf } from './work.ts';
 

@@ -2,7 +2,7 @@
 import { SystemError } from '../../../base/errors.ts';
 import { partitionsFor, soloWorld, type World } from '../../../base/world.ts';
 import type { Samples } from '../../../data/dataset.ts';
-import type { Learnt } from '../../contract/define.ts';
+import type { Learnt } from '../../contract/learnt.ts';
 import { nothingToAudit, type Session, type TrainRequest } from '../../contract/model.ts';
 import type { PathPoint } from '../../contract/options.ts';
 import { bufferBytes, type Sketched } from '../../contract/needs.ts';

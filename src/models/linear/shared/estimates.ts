@@ -3,7 +3,7 @@
 import { together } from '../../../base/together.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import type { NumberLoss } from '../../../judging/losses.ts';
-import type { Learnt, Train } from '../../contract/define.ts';
+import type { Learnt, Train } from '../../contract/learnt.ts';
 import type { Session } from '../../contract/model.ts';
 import { fieldsOf, type Estimate } from '../../explain/fields.ts';
 import { visitSome } from '../../contract/some-rows.ts';

@@ -125,7 +125,7 @@ export type Independent = {
 /** @throws ERR_CONFIG for rows with weights */
 export function refuseWeights({ weights }: Samples): void {
   if (weights === undefined) return;
-  const rule = '--updates independent takes all rows alike';
+  const rule = '--updates independent does not support row weights';
   throw new SystemError('ERR_CONFIG', `${rule}: leave --weights out, or use --updates joint`);
 }
 

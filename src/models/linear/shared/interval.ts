@@ -3,7 +3,7 @@
 import type { Samples } from '../../../data/dataset.ts';
 import { crossSplits, holdBack } from '../../../judging/splits.ts';
 import { checkInterval } from '../../contract/number-loss.ts';
-import type { Learnt, Train } from '../../contract/define.ts';
+import type { Learnt, Train } from '../../contract/learnt.ts';
 import type { Session, TrainRequest } from '../../contract/model.ts';
 import { spreadAt, type LineInterval } from '../one-row.ts';
 import { checkParts, tryPart } from './parts.ts';

@@ -5,7 +5,7 @@ import { lossNames, type NumberLoss } from '../../../judging/losses.ts';
 import { judgeNumbers } from '../../../judging/numbers.ts';
 import { metricsIn } from '../../../judging/report.ts';
 import { tensorAt, type FirstWeights } from '../../contract/begin.ts';
-import type { Learnt, Train } from '../../contract/define.ts';
+import type { Learnt, Train } from '../../contract/learnt.ts';
 import { truthOf } from '../../contract/evaluate.ts';
 import type { Session, TrainedModel } from '../../contract/model.ts';
 import type { Metrics } from '../../contract/options.ts';

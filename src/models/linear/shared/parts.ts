@@ -3,7 +3,7 @@
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import type { Split } from '../../../judging/splits.ts';
-import type { Train } from '../../contract/define.ts';
+import type { Train } from '../../contract/learnt.ts';
 import { truthOf } from '../../contract/evaluate.ts';
 import type { Session, TrainRequest } from '../../contract/model.ts';
 import type { NumberPredictions } from '../../contract/predictions.ts';

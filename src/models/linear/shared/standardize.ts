@@ -5,7 +5,7 @@
 import type { SampleBlock, Samples } from '../../../data/dataset.ts';
 import { defineProgram, type PartitionWork } from '../../../program/program.ts';
 import type { Session, TrainedModel } from '../../contract/model.ts';
-import type { Train } from '../../contract/define.ts';
+import type { Train } from '../../contract/learnt.ts';
 import { alikeFlag } from '../../contract/options.ts';
 import { runHere } from '../../contract/run.ts';
 import { storageCode } from '../../rows.ts';

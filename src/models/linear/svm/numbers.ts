@@ -6,7 +6,8 @@
 //   warm start  weights and intercept: kept as the best so far until better ones are found
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../data/dataset.ts';
-import { defineModel, type Learnt } from '../../contract/define.ts';
+import { defineModel } from '../../contract/define.ts';
+import type { Learnt } from '../../contract/learnt.ts';
 import type { Session, TrainRequest } from '../../contract/model.ts';
 import { largestGap, type ValuesOf } from '../../contract/options.ts';
 import {

@@ -3,7 +3,7 @@ import { partitionsFor, type World } from '../../../base/world.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import { leasedBytes } from '../../../data/rows/file-blocks.ts';
 import { nothingToAudit, type Session, type TrainRequest } from '../../contract/model.ts';
-import type { Learnt } from '../../contract/define.ts';
+import type { Learnt } from '../../contract/learnt.ts';
 import { bufferBytes, type Sketched } from '../../contract/needs.ts';
 import { bufferOf, run } from '../../contract/run.ts';
 import { momentBytes } from '../../moments.ts';

@@ -13,7 +13,8 @@ import { partitionsFor } from '../../../base/world.ts';
 import type { Corpus } from '../../../data/dataset.ts';
 import { bytesOf } from '../../../data/tensors.ts';
 import { arenaEnd } from '../../../memory/layout.ts';
-import { defineModel, type Learnt } from '../../contract/define.ts';
+import { defineModel } from '../../contract/define.ts';
+import type { Learnt } from '../../contract/learnt.ts';
 import type { PageRequest } from '../../contract/listings.ts';
 import {
   auditMetrics,
@@ -175,7 +176,7 @@ async function wholeOf(
   isRead: (name: string) => boolean = () => true,
 ): Promise<TrainedModel> {
   if (session.world.size === 1 || !isSpread(trained)) return trained;
-  const { onAllHosts } = await import('../../contract/crew.ts');
+  const { onAllHosts } = await import('../../contract/exchange.ts');
   return onAllHosts(session, trained, isRead);
 }
 

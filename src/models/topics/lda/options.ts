@@ -51,10 +51,12 @@ export const options = {
     min: 1,
     max: 1e9,
   }),
-  window: number(
-    'documents that rotation samples before the next, by memory, of all hosts together',
-    { default: usualWindow, above: 0, max: 1e6, placeholder: 'MIB' },
-  ),
+  window: number('rotation: size of the batches in which documents are sampled, over all hosts', {
+    default: usualWindow,
+    above: 0,
+    max: 1e6,
+    placeholder: 'MIB',
+  }),
   particles: integer(
     'perplexity left to right with so many particles (slow); 0: by document completion',
     { default: 0, min: 0, max: 10_000 },

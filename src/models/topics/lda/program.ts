@@ -18,7 +18,8 @@
 // `documents` has part p's documents, window after window; piece p of `docTopics` has the topics of their tokens.
 import { assert } from '../../../base/assert.ts';
 import { createPrng } from '../../../base/prng.ts';
-import { walkPasses, type Parts, type Spread } from '../../../program/passes.ts';
+import { walkPasses } from '../../../program/passes.ts';
+import type { Parts, Spread } from '../../../program/pass-state.ts';
 import { defineProgram, type Context } from '../../../program/program.ts';
 import { ranges } from '../../../schedule/rotation.ts';
 import { addCounts, openCounts, sumCounts } from '../../host-counts.ts';

@@ -17,7 +17,7 @@
 //
 // assembly/medlda/plan.ts draws the plan through which kernels find these arrays.
 import { createPrng } from '../../../base/prng.ts';
-import type { Parts } from '../../../program/passes.ts';
+import type { Parts } from '../../../program/pass-state.ts';
 import type { BufferSpec, Context, PushContext, Setup } from '../../../program/program.ts';
 import { countBuffer, openCounts } from '../../host-counts.ts';
 import type { Range } from '../../../base/ranges.ts';

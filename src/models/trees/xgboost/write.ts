@@ -44,8 +44,8 @@ function writeTree(
     if (!isLeaf(node)) parents.fill(node, child, child + 2);
   }
   if (all.some((node) => !isLeaf(node) && tree.has(node, 'zeroMissing'))) {
-    const rule = 'the model takes 0 for a missing value, which models of XGBoost do not';
-    throw new SystemError('ERR_CONFIG', `${rule}: use it here`);
+    const rule = 'the model treats 0 as missing, which an XGBoost model file cannot express';
+    throw new SystemError('ERR_CONFIG', `${rule}: predict with perpetuum instead`);
   }
   // XGBoost sends listed categories right, this library sends them left: the children are swapped.
   const sets = all.filter(isSet);
@@ -112,8 +112,8 @@ function objectiveOf({ link, task, outputs }: Facts): readonly [Objective, (x: n
   if (task === 'ranking') return [{ name: 'rank:pairwise', ...pairs }, Number];
   const found = objectives[link];
   if (found === undefined) {
-    const rule = 'models of XGBoost do not make predictions of scores as this one does';
-    throw new SystemError('ERR_CONFIG', `${rule}: use it here`);
+    const rule = 'XGBoost has no objective with the link function of this model';
+    throw new SystemError('ERR_CONFIG', `${rule}: predict with perpetuum instead`);
   }
   const classes = { softmax_multiclass_param: { num_class: String(outputs) } };
   return link === 'softmax' ? [{ ...found[0], ...classes }, found[1]] : found;

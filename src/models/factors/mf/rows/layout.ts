@@ -7,20 +7,11 @@
 // Users and items are cut into G parts each, in the order of their ids. Each part has a descriptor, called its
 // line, with the addresses of its ratings. assembly/models/mf-rows.ts calls this descriptor a part.
 import { align, readAddress } from '../../../../memory/address.ts';
-import type { BufferSpec, Context, Setup } from '../../../../program/program.ts';
+import type { Context, Setup } from '../../../../program/program.ts';
 import type { ScheduleKind } from '../../../../schedule/schedule.ts';
 import type { Place } from '../array-store.ts';
-import {
-  commonBuffers,
-  ratingsOf,
-  sides,
-  type MfOptions,
-  type MfShape,
-  type Side,
-  type Sized,
-} from '../layout.ts';
+import { ratingsOf, type MfOptions, type MfShape, type Side, type Sized } from '../layout.ts';
 import { sidePieces } from '../spread.ts';
-import { nearBuffers } from './near.ts';
 
 export type RowsOptions = MfOptions & {
   readonly byRow: true;
@@ -115,23 +106,4 @@ export function readLine({ arena }: Pick<Buffers, 'arena'>, at: number): Line & 
   const word = (index: number) => readAddress(arena, at + 4 * index);
   const line = lineOf((name) => word(1 + lineNames.indexOf(name)));
   return { ...line, unit: word(8), bytes: word(9) };
-}
-
-export function rowsBuffers(setup: Setup<RowsOptions>): readonly BufferSpec[] {
-  const { options } = setup;
-  const shape = rowsShape(setup);
-  const { grid, lanes, rowBytes } = shape;
-  const moments = options.confidence > 0 ? rowBytes * lanes : 0;
-  const perSide = sides.flatMap((side) => [
-    { name: `${side}Lines`, bytes: grid * lineBytes },
-    { name: `${side}PilotLines`, bytes: grid * lineBytes },
-    { name: `${side}Sums`, bytes: grid * 16 },
-    { name: `${side}Moments`, bytes: moments },
-  ]);
-  return [
-    ...commonBuffers(setup, shape),
-    ...perSide,
-    { name: 'moments', bytes: momentGroups * moments },
-    ...nearBuffers(setup),
-  ];
 }

@@ -24,12 +24,12 @@ import {
   type Shares,
   type Walk,
 } from '../../../parts.ts';
-import { choiceBytes } from '../choices.ts';
+import { choiceBytes } from '../choice-sizes.ts';
 import { otherSide, ratingsOf, sides, sizeOf, type Side } from '../layout.ts';
 import { segments } from '../prepare.ts';
 import { partRange, shownAt } from '../spread.ts';
 import { rowsShape, type RowsOptions } from './layout.ts';
-import type { RowsContext } from './prepare.ts';
+import type { RowsContext } from './context.ts';
 
 /** Selects what to copy from the other side's rows: whole rows, or one block of their columns. */
 export type Near = {

@@ -1,6 +1,7 @@
 // The phases of als and ccd that workers carry out.
 import { onParts, runPhase, type Run, type Scheduler, type Walk } from '../../../parts.ts';
-import { choiceBytes, choicePhases } from '../choices.ts';
+import { choicePhases } from '../choices.ts';
+import { choiceBytes } from '../choice-sizes.ts';
 import { sizeOf } from '../layout.ts';
 import { testPhases } from '../measure.ts';
 import { commonPhases } from '../prepare.ts';

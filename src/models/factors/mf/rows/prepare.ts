@@ -1,11 +1,10 @@
 // Prepares the ratings for the row-by-row solvers. A user part's ratings are sorted by user, and an item part's by
 // item. Parsed chunks are first sorted by user part, and then by item part.
 import { assert } from '../../../../base/assert.ts';
-import type { Room } from '../../../../data/rows/rooms.ts';
-import type { Context, PushContext } from '../../../../program/program.ts';
+import type { Context } from '../../../../program/program.ts';
 import { beginPart } from '../first-rows.ts';
 import { otherSide, ratingsOf, resultOf, sides, type Side } from '../layout.ts';
-import { segments, startWorker, type MfState } from '../prepare.ts';
+import { segments, startWorker } from '../prepare.ts';
 import { idsOf, makePiece, partRange } from '../spread.ts';
 import {
   lineAt,
@@ -18,23 +17,10 @@ import {
   setLine,
   type Line,
   type RowsOptions,
-  type RowsShape,
 } from './layout.ts';
 import { call } from '../../../call.ts';
 import { needsOf } from './near.ts';
-
-export type RowsState = MfState & {
-  readonly shape: RowsShape;
-  /** Address of the kernel's plan. */
-  readonly plan: number;
-  /** Address of the open part's line. */
-  readonly line: number;
-  /** Address of the scratch memory for solving rows; 0 until it is needed. */
-  solveAt: number;
-  /** Memory of copies that may still have to be sent to other hosts. */
-  readonly sent: Room[];
-};
-export type RowsContext = PushContext<RowsOptions, RowsState>;
+import type { RowsState, RowsContext } from './context.ts';
 
 export function startRowsWorker(
   ctx: Context<RowsOptions> & { readonly worker: number },

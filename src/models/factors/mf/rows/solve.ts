@@ -2,13 +2,15 @@
 import { rangeOf, type Range } from '../../../../base/ranges.ts';
 import { SystemError } from '../../../../base/errors.ts';
 import { hostParts } from '../../../parts.ts';
-import { choiceBytes } from '../choices.ts';
+import { choiceBytes } from '../choice-sizes.ts';
 import { otherSide, ratingsOf, resultOf, sides, sizeOf, type Side } from '../layout.ts';
 import { countsOf } from '../prepare.ts';
 import { makePiece, partRange, rowsOf } from '../spread.ts';
 import { lineAt, momentGroups, pilotEvery, readLine, roomBytes } from './layout.ts';
 import { nearOf, type Near } from './near.ts';
-import { openPart, type RowsContext } from './prepare.ts';
+import { openPart } from './prepare.ts';
+import type { RowsContext } from './context.ts';
+import { call } from '../../../call.ts';
 
 /** Maximum number of ratings in one row, because each thread allocates the residuals of the longest row. */
 const rowRatingsMax = 7_000_000;
@@ -167,5 +169,14 @@ export function chooseRows(
   const line = openPart(ctx, side, part);
   const { rows } = rowsOf(ctx, side, part, `${side}Choices`);
   const others = nearOf(ctx, nearChoices(side)).rows;
-  ctx.kernels.mf_choice_rows(last - first, choiceBytes(ctx), middle, unit, 0, line, rows, others);
+  call(ctx, 'mf_choice_rows', {
+    n: last - first,
+    rowBytes: choiceBytes(ctx),
+    middle,
+    unit,
+    areScores: 0,
+    part: line,
+    own: rows,
+    others,
+  });
 }

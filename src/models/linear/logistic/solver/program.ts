@@ -14,7 +14,8 @@
 // over features alone. Between passes the state is plain data (state.ts).
 import { assert } from '../../../../base/assert.ts';
 import { partOf } from '../../../../base/ranges.ts';
-import { walkPasses, type Spread } from '../../../../program/passes.ts';
+import { walkPasses } from '../../../../program/passes.ts';
+import type { Spread } from '../../../../program/pass-state.ts';
 import { defineProgram } from '../../../../program/program.ts';
 import { stepwise, type StepState } from '../../../../program/steps.ts';
 import { columnsScratchBytes } from '../../shared/columns.ts';

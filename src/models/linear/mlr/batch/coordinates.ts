@@ -2,7 +2,7 @@
 // curvature (assembly/models/softmax-coordinates.ts). If there are few features, the columns are also
 // decorrelated. This is a change of variables: data and objective stay the same.
 import type { Samples } from '../../../../data/dataset.ts';
-import type { Parts } from '../../../../program/passes.ts';
+import type { Parts } from '../../../../program/pass-state.ts';
 import { call } from '../../../call.ts';
 import {
   batchShape,

@@ -11,7 +11,7 @@ import { cutSamples } from '../../../../data/rows/cut.ts';
 import { holdBack } from '../../../../judging/splits.ts';
 import { gemmWorkBytes, panelBytes } from '../../../../memory/products.ts';
 import { tensorAt } from '../../../contract/begin.ts';
-import type { Learnt } from '../../../contract/define.ts';
+import type { Learnt } from '../../../contract/learnt.ts';
 import { truthOf } from '../../../contract/evaluate.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../../contract/model.ts';
 import type { ValuesOf } from '../../../contract/options.ts';

@@ -6,7 +6,7 @@
 import type { Samples } from '../../../../data/dataset.ts';
 import { directoryBytes } from '../../../../data/rows/blocks.ts';
 import { leasedRows } from '../../../../data/rows/file-blocks.ts';
-import type { Parts } from '../../../../program/passes.ts';
+import type { Parts } from '../../../../program/pass-state.ts';
 import type { BufferSpec, Context, ScheduleContext, Setup } from '../../../../program/program.ts';
 import type { StepState } from '../../../../program/steps.ts';
 import type { ClassWeights } from '../../shared/class-weights.ts';

@@ -85,7 +85,7 @@ export async function listTopics(
   }
   if (data !== undefined && data.documents !== documents.documents) {
     const rule = `DATA must be the ${documents.documents} documents that the model was trained on`;
-    const next = 'or leave it out: then they have numbers for names';
+    const next = 'or leave it out: documents are then shown by number';
     throw new SystemError('ERR_CONFIG', `${rule}, got ${data.documents}; ${next}`);
   }
   const named = { ...trained, data: { ...trained.data, ...(data && namesOf(data)) } };

@@ -1,0 +1,64 @@
+// The buffers that the phases of mf share: those of all solvers, and those of sgd. layout.ts describes their content.
+import { limits } from '../../../base/limits.ts';
+import type { BufferSpec, Setup } from '../../../program/program.ts';
+import { countBuffer } from '../../host-counts.ts';
+import { storeEnds } from './array-store.ts';
+import { choiceBuffers } from './choice-sizes.ts';
+import { rankBuffers } from './ranking.ts';
+import { shownBuffers } from './spread.ts';
+import {
+  sides,
+  ratingsOf,
+  sizeOf,
+  mfShape,
+  gridLine,
+  countBytes,
+  resultsBytes,
+  type MfOptions,
+  type MfShape,
+} from './layout.ts';
+
+export function commonBuffers(
+  setup: Setup<MfOptions>,
+  { grid, rowBytes }: Pick<MfShape, 'grid' | 'rowBytes'>,
+): readonly BufferSpec[] {
+  const { options } = setup;
+  const { blocks, users, items } = ratingsOf(setup);
+  const chunks = blocks.length;
+  const testChunks = options.test?.blocks.length ?? 0;
+  const perSide = sides.flatMap((side) => [
+    // `Rank` maps an id to its row, and `Part` maps a row to its part. Every host needs both to sort the ratings.
+    { name: `${side}Rank`, bytes: sizeOf(setup, side) * 4 },
+    { name: `${side}Part`, bytes: sizeOf(setup, side) * 4 },
+    { name: `${side}Starts`, bytes: (grid + 1) * 4 },
+  ]);
+  // A range of rows, and their ids: laid.ts.
+  const laidBytes = Math.min(limits.savedBytes, Math.max(users, items) * options.rank * 4);
+  return [
+    ...perSide,
+    countBuffer(setup, countBytes(setup)),
+    { name: 'chunkSums', bytes: chunks * 16 },
+    { name: 'chunkSteps', bytes: chunks * 4 },
+    { name: 'chunkEnds', bytes: chunks * grid * 4 },
+    { name: 'testEnds', bytes: testChunks * grid * 4 },
+    { name: 'testSums', bytes: testChunks * grid * 16 },
+    ...(options.test === undefined ? [] : rankBuffers(grid, items)),
+    ...shownBuffers(setup, rowBytes),
+    ...choiceBuffers(setup, grid),
+    { name: 'results', bytes: resultsBytes },
+    { name: 'places', bytes: grid * 4 },
+    { name: 'laid', bytes: 2 * Math.max(options.rank * 4, laidBytes) },
+    storeEnds,
+  ];
+}
+
+export function mfBuffers(setup: Setup<MfOptions>): readonly BufferSpec[] {
+  const shape = mfShape(setup);
+  return [
+    ...commonBuffers(setup, shape),
+    { name: 'code', bytes: 16 },
+    { name: 'grid', bytes: shape.grid * shape.grid * gridLine },
+    { name: 'losses', bytes: shape.grid * shape.grid * 8 },
+    { name: 'penalties', bytes: shape.grid * 8 },
+  ];
+}

@@ -1,0 +1,21 @@
+// The state of a worker of mf, and the context that its phases get. `startWorker` (prepare.ts) creates the state.
+import type { RatingReader } from '../../../data/rows/rating-reader.ts';
+import type { Rooms } from '../../../data/rows/rooms.ts';
+import type { PushContext } from '../../../program/program.ts';
+import type { ArrayStore } from './array-store.ts';
+import type { MfOptions, MfShape } from './layout.ts';
+
+export type MfState = {
+  readonly shape: MfShape;
+  readonly host: number;
+  /** Addresses of this worker's counts, and of its scratch memory for sorting a chunk. */
+  readonly counts: number;
+  readonly work: number;
+  readonly ratings: RatingReader;
+  readonly testRatings: RatingReader;
+  readonly store: ArrayStore;
+  /** Temporary memory of this thread. */
+  readonly rooms: Rooms;
+};
+
+export type MfContext = PushContext<MfOptions, MfState>;

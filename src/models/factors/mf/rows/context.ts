@@ -1,0 +1,20 @@
+// The state of a worker of the row-by-row solvers, and the context that their phases get. `startRowsWorker`
+// (prepare.ts) creates the state.
+import type { Room } from '../../../../data/rows/rooms.ts';
+import type { PushContext } from '../../../../program/program.ts';
+import type { MfState } from '../context.ts';
+import type { RowsOptions, RowsShape } from './layout.ts';
+
+export type RowsState = MfState & {
+  readonly shape: RowsShape;
+  /** Address of the kernel's plan. */
+  readonly plan: number;
+  /** Address of the open part's line. */
+  readonly line: number;
+  /** Address of the scratch memory for solving rows; 0 until it is needed. */
+  solveAt: number;
+  /** Memory of copies that may still have to be sent to other hosts. */
+  readonly sent: Room[];
+};
+
+export type RowsContext = PushContext<RowsOptions, RowsState>;
