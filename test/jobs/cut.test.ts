@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { JobEvent } from '../../src/jobs/job.ts';
+import { Host } from '../../src/supervisor/host.ts';
 import { lastEvent, perpetuum, withFolder } from '../helpers/command.ts';
 import { trainCopying, trainIn } from '../helpers/large-states.ts';
 import { smallData } from '../helpers/small-data.ts';
@@ -41,22 +42,28 @@ test('one partition: --partitions uses all hosts, and so does --memory that rank
     }
   }));
 
-test('one partition: a state goes on alone if one host wrote it, else on all hosts', () =>
-  withFolder(async (folder) => {
-    const line = `mlr ${broadClasses} --lambda 1e-5 --tolerance 1e-9 --passes 60`;
-    for (const [name, option] of [
-      ['alone', ''],
-      ['all', '--threads 1 --memory 134M'],
-    ] as const) {
-      const first = `${line} ${option} --consistency bsp`;
-      const { done, copies } = await trainCopying(join(folder, name), first, [1, 1, 1]);
-      cpSync(copies[0]!, join(folder, 'again', 'state'), { recursive: true });
-      const again = await train(join(folder, 'again'), line, [1, 1, 1]);
+/** Runs `body` with hosts that cannot work alone, like those of release 0.1.0. */
+async function onAllHosts<T>(body: () => Promise<T>): Promise<T> {
+  const method = Object.getOwnPropertyDescriptor(Host.prototype, 'workAlone')!;
+  Reflect.deleteProperty(Host.prototype, 'workAlone');
+  return body().finally(() => Object.defineProperty(Host.prototype, 'workAlone', method));
+}
+
+for (const isAlone of [true, false]) {
+  const who = isAlone ? 'rank 0 alone' : 'all hosts';
+  test(`one partition: a state of ${who} goes on in the same way, to the same model`, () =>
+    withFolder(async (folder) => {
+      // Many passes, so that a state is there when the folder is copied.
+      const line = `mlr ${broadClasses} --lambda ${isAlone ? '1e-5 --tolerance 1e-9 --passes 60' : '2e-3'}`;
+      const first = () => trainCopying(folder, `${line} --consistency bsp`, [1, 1, 1]);
+      const { done, copies } = await (isAlone ? first() : onAllHosts(first));
+      cpSync(copies[0]!, join(folder, 'state'), { recursive: true });
+      const again = await train(folder, line, [1, 1, 1]);
       assert.match(again.said, /goes on/);
-      assert.is(alone.test(again.said), name === 'alone');
-      assert.is(again.modelHash, done.modelHash, name);
-    }
-  }));
+      assert.is(alone.test(again.said), isAlone);
+      assert.is(again.modelHash, done.modelHash);
+    }));
+}
 
 test('one partition: a launch ends with the result of rank 0, or with its error', async () => {
   const launch = ['launch', '--local', '2', '--', 'train', 'mlr', broadClasses, '--json'];
