@@ -23,7 +23,8 @@ export async function withChoice(
   const { task = 'auto' } = job.options;
   let coded: Promise<Read> | undefined;
   /**
-   * Trees take a table's categories and missing cells unencoded, so it is read again for them. Others share `loaded`.
+   * Reads the table again for tree models, which take categories and missing cells as they are. All other models
+   * share `loaded`.
    */
   const readAs = (model: Model<Samples>): Promise<Read> | Read => {
     if (model.coded !== true || request.data.schema === undefined) return loaded;

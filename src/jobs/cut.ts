@@ -1,5 +1,5 @@
-// Decides whether several hosts read their rows again, in the number of partitions that suits the model. The size of the
-// data is known only after a first reading. One partition means that rank 0 trains alone.
+// Decides whether a multi-host job reads its data again, with the number of partitions that the model prefers. That
+// number depends on the data size, which is known only after the first read. With one partition, rank 0 trains alone.
 import { together } from '../base/together.ts';
 import type { Dataset, Samples } from '../data/dataset.ts';
 import type { Begun } from './checkpoint/checkpoint.ts';
@@ -7,10 +7,10 @@ import { needOf, type Training } from './memory/need.ts';
 import { roomOf } from './memory/room.ts';
 import { canReadAgain } from './read-again.ts';
 
-/** Fraction of rank 0's memory that a training there may need. The rest allows for errors of the estimate. */
+/** Rank 0 trains alone only if that needs at most this fraction of its memory. The rest covers estimation errors. */
 const aloneShare = 0.5;
 
-/** True if rank 0 has room for the whole training. Simulated and recorded runs are about all hosts, and keep them. */
+/** True if the whole training fits into rank 0's memory. False for simulated and recorded runs: they use all hosts. */
 async function fitsFirstHost({ job, model, world, host }: Training, data: Samples) {
   if (host.workAlone === undefined || job.record !== undefined) return false;
   const { inMemory } = needOf(model, job.options, data, { threads: host.threads });
@@ -18,12 +18,12 @@ async function fitsFirstHost({ job, model, world, host }: Training, data: Sample
   return (await together(world, 'room', (talk) => talk.exchange(fits)))[0] === true;
 }
 
-/** A resumed training keeps the partitions of its checkpoint, or its single host. */
+/** True if there is no checkpoint, or it matches `cut`. A resumed training keeps its partitions, or its single host. */
 function agreesWith({ states: [state] }: Begun, cut: number): boolean {
   return state === undefined || (cut === 1 ? state.kept.hosts : state.kept.partitions) === cut;
 }
 
-/** The number of partitions for a second reading; undefined if the first one stays. All hosts call it. */
+/** The number of partitions to read the data again with; undefined to keep it as read. All hosts must call this. */
 export async function otherCut(
   training: Training,
   { data, begun }: { readonly data: Dataset; readonly begun: Begun | undefined },

@@ -32,7 +32,7 @@ import type { HeldBack, Unseen } from './unseen-types.ts';
 export type InputOptions = FileForm & {
   /** CSV: name or number of the label column, or `last`. */
   readonly label: string;
-  /** Kinds and use of the columns of a table. */
+  /** Types and roles of a table's columns. */
   readonly table?: TableOptions | undefined;
   /** Size to which images are scaled. */
   readonly imageSize?: SamplesOptions['imageSize'];
@@ -59,7 +59,7 @@ export type TrainJob = {
   /** Directory for the model if it cannot be written to `out`. */
   readonly outElse?: string | undefined;
   readonly threads: number;
-  /** See `Session`. */
+  /** How a run chooses its number of workers: see `Session.byWork`. */
   readonly byWork?: boolean | undefined;
   /** True if the user set no staleness. Built-in models then use a looser bound on several hosts. */
   readonly byHosts?: boolean | undefined;
@@ -127,7 +127,7 @@ export type PredictJob = Scoring & {
   /** File to write, one prediction a line; undefined is standard output. */
   readonly out: string | undefined;
   readonly probabilities: boolean;
-  /** Plain lines when absent. */
+  /** Output format; plain lines by default. */
   readonly as?: 'csv' | 'jsonl' | undefined;
   /** If set, returns a preview of this many rows instead of writing a line for every row. */
   readonly glance?: number | undefined;
@@ -155,7 +155,7 @@ export type SimulateJob = {
   readonly network: NetworkOptions;
   /** Virtual time for the push of one partition, with its unit. */
   readonly push: string;
-  /** Seed of delays, losses and stragglers; the job has its own. */
+  /** Seed for simulated delays, packet losses and stragglers. The train job has a separate seed. */
   readonly seed: number;
   readonly policies: readonly Policy[];
   /** Target objective. Default: slightly above the final objective of bsp. */
@@ -278,7 +278,7 @@ export type TrainDone = Omit<TrainOutcome, 'trained' | 'policy' | 'workers'> & {
   readonly links: readonly LinkStatistics[];
   /** For models of clusters. */
   readonly clusters?: readonly Cluster[];
-  /** For models that know the share of each component. */
+  /** The components, for models that compute the share of each. */
   readonly factors?: readonly Factor[];
   /** The predicted column, and the columns that it is predicted from. */
   readonly learnt?: Learnt;
@@ -293,7 +293,7 @@ export type TrainDone = Omit<TrainOutcome, 'trained' | 'policy' | 'workers'> & {
   readonly out: string | null;
   /** Number of restarts after a lost host; absent if there were none. */
   readonly restarts?: number;
-  /** The source of a request that ended the training early. */
+  /** The signal or deadline that ended the training early. */
   readonly stoppedEarly?: EarlyEnd;
 };
 

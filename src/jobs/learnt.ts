@@ -27,7 +27,7 @@ const predictedOf = ({ name, at, categories: classes }: TargetColumn): Predicted
   return { name, at, ...(classes !== undefined && { classes }) };
 };
 
-/** Undefined if the data is not a table. The model's schema comes first, because it may have dropped columns. */
+/** Undefined if the data is not a table. The model's schema takes precedence, because it may have dropped columns. */
 export function learntFrom(
   data: Dataset,
   { facts }: Pick<TrainedModel, 'facts'>,

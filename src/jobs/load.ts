@@ -202,7 +202,7 @@ async function complete(host: JobHost, asked: Asked, opened: Opened, raw: Read):
   return withChoice(model, loaded, request);
 }
 
-/** Makes rank 0 the only host of a training, whose states it then opens anew. */
+/** Makes rank 0 the only host of a training, and reopens the checkpoints for that single host. */
 async function takeOver(host: JobHost, { hooks, folders }: Asked, opened: Opened): Promise<Opened> {
   const why = `${opened.model.name} is faster on one host with data of this size`;
   const text = `${why}: rank 0 trains alone; --partitions N would use all hosts`;
@@ -214,7 +214,7 @@ async function takeOver(host: JobHost, { hooks, folders }: Asked, opened: Opened
   return { ...opened, begun, world: begun?.world ?? world };
 }
 
-/** Finds the model and reads the data, on all hosts, and calls `train` on the hosts that train. All get its result. */
+/** Finds the model and reads the data on all hosts. Runs `train` on all or on rank 0 alone; all get the result. */
 export async function withLoaded(
   host: JobHost,
   asked: Asked,
@@ -237,7 +237,7 @@ export async function withLoaded(
     const cut = { ...world, partitions };
     return trainAgain({ ...opened, world: cut, begun: begun && { ...begun, world: cut } });
   }
-  // A host that only waits agrees to end early: rank 0 does so when it is asked, too.
+  // The idle hosts accept any request to end early. Rank 0 acts on it when it gets the request too.
   if (world.rank > 0) hooks.onEndable?.(() => undefined);
   return toldByFirst(world, async () => {
     const own = await takeOver(host, asked, opened);

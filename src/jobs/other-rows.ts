@@ -53,9 +53,9 @@ function findGroup(arena: Arena, data: Samples): Found | undefined {
   return undefined;
 }
 
-/** Duplicates matter from this fraction of the rows on. */
+/** Duplicates matter only if they are at least this fraction of the rows. */
 const copiesMin = 0.05;
-/** If more than this fraction of equal rows differ in label, rows are equal by chance, as with few categories. */
+/** Maximum ratio of duplicates with another label to the rest. Above it, rows match by chance (few categories). */
 const chanceMin = 0.01;
 const matter = ({ same, other }: Copies, rows: number) =>
   same >= copiesMin * rows && other <= chanceMin * same;

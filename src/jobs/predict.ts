@@ -272,7 +272,7 @@ function tellOfSpreadsheets({ out, as }: PredictJob, data: Dataset, { warn }: Se
   }
 }
 
-/** Predictions need no groups. */
+/** Overrides a model's `groupBy`: predicting needs no group column. */
 const groupBy = () => undefined;
 
 export const predictJob = (job: PredictJob, hooks: JobHooks): Promise<JobDone> =>

@@ -23,7 +23,7 @@ export type PredictionForm = {
   readonly probabilities: boolean;
   /** For csv: cells that a spreadsheet would take for formulas are not escaped. */
   readonly raw: boolean;
-  /** The rows continue earlier ones, so the names of the columns are not repeated. */
+  /** True for all batches but the first: the header is not repeated. */
   readonly follows?: boolean;
 };
 

@@ -66,7 +66,7 @@ function withoutGroup({ input, apart }: TrainJob): TrainJob['input'] {
   return { ...input, table: { ...table, drop: [...(table?.drop ?? []), apart.group] } };
 }
 
-/** How to read repeated ratings: events are summed, and for opinions the latest counts. */
+/** How to read repeated user-item pairs: events are summed, and the latest explicit rating wins. */
 function pairsOf(model: LooseModel, options: TrainJob['options']): Partial<Reading> {
   if (model.takesPairs === undefined) return {};
   const takes = model.takesPairs(options);

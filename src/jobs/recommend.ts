@@ -212,7 +212,7 @@ async function bestFor(
   });
 }
 
-/** @throws ERR_CONFIG for a model that is not one of ratings */
+/** @throws ERR_CONFIG if the model was not trained on ratings */
 export const recommendJob = (job: RecommendJob, hooks: JobHooks): Promise<JobDone> =>
   withOutput(job.out, hooks, (give) =>
     withModel(

@@ -124,7 +124,7 @@ function keysOf(arena: Arena, data: Samples): Float64Array {
 /** Counts of duplicate rows with the same label, and with a different label. */
 export type Copies = { same: number; other: number };
 
-/** For each row, the first row with the same cells: often the row itself. Also counts the copies of earlier rows. */
+/** Maps each row to the first row with the same cells, which may be the row itself. Also counts the duplicates. */
 export function firstCopies(arena: Arena, data: Samples) {
   const labels = truthOf(arena, data);
   const first = new Map<number, number>();

@@ -173,7 +173,7 @@ function keptText(why: string): string {
 /** The model with the schema of its table. */
 export function withColumns(trained: TrainedModel, data: Dataset): TrainedModel {
   if (data.kind !== 'samples' || data.schema === undefined) return trained;
-  // The model's own schema comes first: it may say more about the columns than the file's.
+  // The model's own schema takes precedence: it may say more about the columns than the file's schema.
   const { schema = data.schema } = trained.facts;
   return { ...trained, facts: { ...trained.facts, schema } };
 }

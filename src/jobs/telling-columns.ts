@@ -19,7 +19,7 @@ const othersMin = 10;
 /** Maximum fraction of those expected rows that may be present anyway, as errors in the file. */
 const errorsMax = 0.05;
 
-/** Where to see that a feature is missing: `column` holds `gap` or NaN. */
+/** How a feature's missing values are encoded: as `gap` or NaN in `column`. */
 type Mark = { readonly column: number; readonly gap: number };
 
 /** The `gap` of a missing-value indicator column: any nonzero value means missing. */
@@ -78,7 +78,7 @@ function findFilledLate(arena: Arena, data: Samples): readonly FilledLate[] {
   });
 }
 
-/** Maximum number of rows that contradict a synonym, as a fraction of the rows outside the largest class. */
+/** A column may restate the label with exceptions: up to this fraction of the rows outside the largest class. */
 const contradictionsMax = 0.01;
 
 /** The value of each row in a column; undefined if the column has more or fewer categories than there are classes. */

@@ -19,7 +19,7 @@ import { learntRows, tryOtherRows } from './other-rows.ts';
 import type { OperatingPoint } from '../judging/wanted.ts';
 import type { HeldBack, Unseen } from './unseen-types.ts';
 
-/** A model whose data was checked elsewhere. */
+/** Any trainable model. Whether it can read the data is checked elsewhere. */
 type AnyTrainable = Pick<
   Model<Samples>,
   'name' | 'labels' | 'labelsBy' | 'noProbabilities' | 'predict' | 'evaluate'

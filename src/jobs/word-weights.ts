@@ -17,7 +17,7 @@ import type { LooseModel } from '../models/contract/model.ts';
 const [rowsMin, rowsMax] = [200, 50_000];
 /** Maximum number of rows in a trial. */
 const triedMax = 4000;
-/** A trial ends early: predictions settle long before the objective does. */
+/** Loose stopping rules for a trial: predictions settle long before the objective converges. */
 const rough = { tolerance: 0.01, passes: 40 };
 /**
  * λ × rows for tf-idf. Its values are small, so the weights must be large. On held-out posts of 20 Newsgroups, 0.01
@@ -38,7 +38,7 @@ type Loading = {
   trialOf(job: TrainJob, data: Samples): Omit<Trial, 'how'>;
 };
 
-/** True if the command leaves the word weighting open, and a single host can try both ways. */
+/** True if the options do not fix the word weighting, and a single host can try both counts and tf-idf. */
 function isOpen({ job, world }: Loading, data: Dataset): data is Samples {
   if (job.alike !== true || world.size > 1 || data.kind !== 'samples') return false;
   const { input, typed = [], warmStart, checkpoint } = job;

@@ -27,9 +27,9 @@ function kindOf({ path }: NamedFile): 'text' | 'image' | 'other' {
   return isBinary(head) ? 'other' : 'text';
 }
 
-/** Files with a text each. */
+/** Text files that become the rows of a table, one row per file. */
 export type TextFiles = {
-  /** Names of the columns after the text column. Each file has one of its `cells` for each. */
+  /** Names of the columns after the text column. A file's `cells` are its values for these columns. */
   readonly names: readonly string[];
   readonly files: readonly { readonly path: string; readonly cells: readonly Cell[] }[];
   /** Names of files that are left out. */

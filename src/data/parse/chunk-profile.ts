@@ -1,7 +1,7 @@
 // The profile of a table's columns, as a task accumulates it over its chunks.
 import type { ChunkProfile } from '../tasks.ts';
 
-/** The facts of a task so far. */
+/** The column statistics that a task has accumulated so far. */
 export type Profile = Pick<ChunkProfile, 'facts' | 'odds'> & {
   readonly told: Pick<ChunkProfile, 'texts' | 'places'>[];
 };

@@ -52,7 +52,7 @@ export type Wording = {
   readonly format: string;
   readonly fields?: number;
   readonly names?: readonly string[];
-  /** Matrix Market: rows, columns and entries that the file promises. */
+  /** Matrix Market: rows, columns and entries that the file declares. */
   readonly rows?: number;
   readonly columns?: number;
   readonly entries?: number;

@@ -55,7 +55,7 @@ function extentsOf({ arena }: LoaderThread, step: Step): Readonly<Record<string,
 /** Read-only steps, whose values need not be written back. */
 const readers = new Set<Step['op']>(['i32_total', 'i32_count', 'i32_find', 'word_documents']);
 
-/** Does a step whose numbers are in memory; returns its answer, if it has one. */
+/** Runs a step whose values are in memory, and returns its result, if any. */
 const run = (thread: LoaderThread, step: Step): number =>
   step.op === 'sums'
     ? addColumns(thread, step)

@@ -160,7 +160,7 @@ export type Output = Record<'target' | 'value', number> & {
   readonly names?: number;
   /** Samples: the names of their groups, rows × 2 u32. */
   readonly groups?: number;
-  /** Ratings: rows × f64; 0: none. */
+  /** Ratings: their timestamps, rows × f64; 0 if there are none. */
   readonly times?: number;
 };
 

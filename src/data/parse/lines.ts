@@ -26,7 +26,7 @@ function runLibsvm(lines: Lines, rules: LibsvmRules) {
   return runKernel(lines, 'parse_libsvm', { ...rules, ...rows, ...own }) && { ...rows, groups };
 }
 
-/** Entries that the size line of the file promises, and that the task has not read yet. */
+/** Number of entries left to read, according to the file's size line. */
 const stillPromised = ({ done }: Lines, { promised }: CsvRules | TripleRules) =>
   promised - (done.rows - done.mirrored);
 

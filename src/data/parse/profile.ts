@@ -89,7 +89,7 @@ function shared(bytes: Uint8Array): Uint8Array {
   return copy;
 }
 
-/** Adds the facts of the lines to the facts of the task. */
+/** Profiles the lines, and merges their column statistics into the task's result. */
 export function profileLines(lines: Lines, rules: ProfileRules): void {
   const { thread, done } = lines;
   const { arena } = thread;

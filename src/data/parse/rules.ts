@@ -21,7 +21,7 @@ export type CsvRules = {
   readonly stride: number;
   /** Labels are texts (stored as indices), numbers (stored as f32), or numeric texts (stored as indices). */
   readonly targets: 'texts' | 'numbers' | 'number-texts';
-  /** Largest number of rows: the one in the file's size line, or Infinity. */
+  /** Maximum number of rows, from the file's size line; Infinity without one. */
   readonly promised: number;
 };
 export type TripleRules = {
@@ -34,7 +34,7 @@ export type TripleRules = {
   readonly least: number;
   readonly userMax: number;
   readonly itemMax: number;
-  /** Largest number of entries: the one in the file's size line, or Infinity. */
+  /** Maximum number of entries, from the file's size line; Infinity without one. */
   readonly promised: number;
   /** The values are labels, stored as indices into the label table. */
   readonly labels: boolean;
@@ -87,7 +87,7 @@ export type TextFields = {
   readonly labelField: number;
   readonly dateField: number;
   readonly nameField: number;
-  /** Forms that a date may have: bits of assembly/parse/dates.ts. */
+  /** Bit mask of the allowed date formats: see assembly/parse/dates.ts. */
   readonly forms: number;
   /** The other fields are word counts, one column per word. */
   readonly counts?: true;

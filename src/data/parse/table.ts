@@ -90,7 +90,7 @@ export function countWords(lines: Lines, rules: WordsRules): void {
   if (found !== undefined) advance(lines, found);
 }
 
-/** Builds a hash table in the arena of the texts that a plan knows. */
+/** Builds the hash table of a plan's known texts, and returns its address in the arena. */
 export function openKnown(thread: LoaderThread, task: KnownTask): number {
   const { arena, kernels, u32 } = thread;
   const { records, to, values } = task;

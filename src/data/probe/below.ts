@@ -16,7 +16,7 @@ const TOTAL =
   /^((grand|sub|overall|column|running)[ -]?)?(totals?|sums?|averages?|avg|means?|(gesamt|zwischen|end)?summe|gesamt(ergebnis)?|insgesamt|durchschnitt|mittelwert|somme|moyenne|totaux|totale?|suma|promedio|(eind)?totaal|gemiddelde|totalsumma|hovedtotal|общий итог|итого?|всего|celkem|celkový součet|razem|genel toplam|总计|總計|合计|合計|총합계|합계)( (g[eé]n[eé]ral|geral|complessivo|końcowa))? *:?$/i;
 export const isTotalName = (text: string): boolean => TOTAL.test(text.trim());
 
-/** North total, and Total North: the sum of the rows of North. */
+/** Matches the label of a subtotal row, "North total" or "Total North", and captures the group's name. */
 export const SUBTOTAL =
   /^(?:(.+?)[ :-]+(?:sub-?)?(?:total|totals|totale|summe|gesamt|ergebnis|somme|suma|totaal|итог)|(?:sub-?)?(?:total|totale|totaal|summe|gesamt)[ :-]+(.+))$/i;
 

@@ -62,7 +62,7 @@ export function detectCorpus(head: Head, task: ProbeTask): Detected | undefined 
     : { format: 'csv', evidence };
 }
 
-/** Kind of the first field, in lines that are known to be counts. */
+/** Determines what the first field of a line holds, in a file that is known to contain word counts. */
 export function bagShape(head: Head, format: 'libsvm' | 'lda-c') {
   const [line] = wordLines(head, 1);
   const [first = ''] = line === undefined ? [] : wordsOf(line);

@@ -58,7 +58,7 @@ const MISSING_CODE = /^(-9{2,}|9{4,})(\.0+)?$/;
 const RISING_ROWS = 20;
 
 const isPlain = (cell: string) => isNumber(cell) && !/^0\d/.test(cell);
-/** True if the cells of a column of numbers have fractions, and more than two values. */
+/** True if a numeric column has fractional values, and more than two distinct values. */
 function areMeasured(cells: readonly string[]): boolean {
   const values = new Set<number>();
   const hasFractions = cells.some((cell) => /^-?\d*\.\d*[1-9]$/.test(cell));

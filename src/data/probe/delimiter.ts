@@ -184,7 +184,7 @@ function byNames(lines: readonly string[], names: readonly string[]): string | u
   return best;
 }
 
-/** Delimiters that give the number of columns that a model expects; all delimiters if none gives it. */
+/** The delimiters that yield the column count a model expects; all delimiters if none does. */
 function byColumns(lines: readonly string[], columns: readonly number[]): readonly string[] {
   const fitting = DELIMITERS.filter((delimiter) => {
     const { cells, share } = usualCells(lines.map((line) => splitCells(line, delimiter)));
@@ -193,10 +193,9 @@ function byColumns(lines: readonly string[], columns: readonly number[]): readon
   return fitting.length > 0 ? fitting : DELIMITERS;
 }
 
-/** Factor by which a later one of `DELIMITERS` must fit better than an earlier one. */
+/** A delimiter must score higher by this factor to beat one that precedes it in `DELIMITERS`. */
 const CLEARLY = 1.02;
 
-/** The best delimiter. */
 export function findDelimiter(lines: readonly string[], known: Known): string {
   if (isOneColumn(lines, known)) {
     if (lines.slice(1).every((line) => isNumber(line.trim()))) return ' ';

@@ -1,7 +1,7 @@
 // Detects the dialect of a table from its first lines: the delimiter, the lines above the table, and the header.
 //
 //   sep=;                       says the delimiter
-//   Sales of March;;            titles: lines of fewer cells than the table has, or one filled one
+//   Sales of March;;            titles: fewer cells than the table has, or only one filled cell
 //   # x1 x2 y                   comments; the last one may have the names
 //   name;price;sold             names
 //   ;€;pieces                   units
@@ -54,7 +54,7 @@ export function sortLines(all: readonly HeadLine[]) {
   const isRow = ({ text }: HeadLine) => 2 * marked > lines.length || !COMMENT.test(text);
   const start = Math.max(lines.findIndex(isRow), 0);
   const comments = lines.slice(0, lines.some(isRow) ? start : lines.length);
-  // A table without comments above it may have cells such as #ai.
+  // If no comments precede the table, a line that starts with #ai may be a row rather than a comment.
   const [first] = lines;
   const isCell = (line: HeadLine) => comments.length === 0 && isLike(line.text, first!.text);
   const below = lines.slice(comments.length);

@@ -112,7 +112,7 @@ export function documentsEvidence(head: Head, task: ProbeTask): string | undefin
   return isText && isTable ? `all its lines have ${names.length} fields` : undefined;
 }
 
-/** The csv shape with the kinds of its columns. Null when the head is too short to hold a line. */
+/** The CSV shape, plus which columns hold texts or word counts. Null if the head is too short to hold a line. */
 export function documentsShape(head: Head, task: ProbeTask) {
   const table = tableOf(head, task);
   const { names = [], isEven = false } = table ?? {};

@@ -2,9 +2,9 @@
 // lines and returns a layer, which rewrites all lines (open/tables/layouts.ts):
 //
 //     lists     6,51 38 38 …,Training           a column for each number of a cell
-//     held      North,Bread,Q1,10 · ,,Q2,11     blanks below a value are that value
+//     held      North,Bread,Q1,10 · ,,Q2,11     empty cells repeat the value above
 //     turned    gene,S0,S1 · GENE0,4.3,1.2      columns become rows
-//     quoted    "age,city" · "34,Rome"          the cells within each cell
+//     quoted    "age,city" · "34,Rome"          each quoted line is split into cells
 import { SystemError } from '../../base/errors.ts';
 import { roleOf } from '../open/parts.ts';
 import { isTotalName, SUBTOTAL } from './below.ts';

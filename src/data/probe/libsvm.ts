@@ -27,7 +27,7 @@ export function wordLines(head: Head, most: number): HeadLine[] {
   return headLines(head, most, /^\s*(#.*)?$/);
 }
 
-/** Kind of a line: pairs, with a label or without, or one word, which may be a label. */
+/** Classifies a line. 'pairs': index:value pairs after an optional label. 'alone': one word, possibly a label. */
 function kindOf(line: HeadLine): 'pairs' | 'alone' | 'other' {
   if (DAY.test(line.text)) return 'other';
   if (PLAIN.test(line.text)) return 'pairs';

@@ -16,7 +16,7 @@ const VALUE_BYTES = 2;
  * parsing, and reported with its position.
  */
 const MISSING_MAX = 1 << 16;
-/** Number of rows per entry that a matrix may have, in addition to `limits.emptyRowsMax`. */
+/** A sparse matrix may declare at most `limits.emptyRowsMax` + this factor × entries rows. */
 const EMPTY_SHARE = 16;
 
 const FIELDS = ['real', 'double', 'integer', 'unsigned-integer', 'pattern'];

@@ -32,7 +32,7 @@ function countsUp(cells: readonly string[]): boolean {
 type Judged = { readonly header: boolean; readonly doubt?: string };
 
 const isDate = (cell: string) => kindOf(cell) === 'date';
-/** 4. März 2021 and 14:30 */
+/** True for a text cell that is a date or time, such as 4. März 2021 or 14:30. */
 const isWrittenMoment = (cell: string) => isText(cell) && isMoment(cell);
 const isYear = (cell: string) => /^(19|20)\d\d$/.test(cell);
 const isSmall = (text: string) => /^\p{Ll}/u.test(text);

@@ -126,7 +126,7 @@ function quotedText({ shape }: Probe, head: Head, task: ProbeTask): Wrapped | un
 
 type Examined = Probe & { readonly layout?: Layout };
 
-/** The format of a file, with its layout if it has one; or its wrapping. */
+/** Detects a file's format and any special layout. If the file must be unwrapped first, returns its wrapping. */
 export function examineFile(task: ProbeTask): Examined | Wrapped {
   const { path, format } = task;
   const bytes = imageBytes(task);

@@ -17,7 +17,7 @@ import { findRoles, hasRoles, isCountName, timeOf } from './roles.ts';
 const LINES = 200;
 /** Maximum number of title lines above the header. */
 const TITLES = 4;
-/** Replaces `::` in the lines, as a delimiter is one character. */
+/** Placeholder for `::` in the lines, because a delimiter must be a single character. */
 const COLONS = '\u0001';
 const COMMENT = /^\s*[#%]/;
 const INTEGER = /^(0|[1-9]\d{0,9})$/;

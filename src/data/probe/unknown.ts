@@ -12,7 +12,7 @@ const SHOWN = 2000;
 /** Minimum share of lines with the same number of fields. It is higher for spaces, which also occur in prose. */
 const EVEN_SHARE = 0.5;
 const EVEN_WORDS = 0.8;
-/** Fewer lines than these are too little evidence for a format. */
+/** Minimum number of lines that count as evidence for a format. */
 const FEW_LINES = 4;
 
 /** True if bytes are not text: they have a NUL, or many control characters. */
@@ -28,7 +28,7 @@ function isMarkup(bytes: Uint8Array): boolean {
   return /^\s*<(!doctype|html|\?xml|[a-z]+[\s>])/i.test(start);
 }
 
-/** Beginnings of SQL: statements, and the first comments in the dumps of databases. */
+/** Matches the start of an SQL statement, or the opening comment of a database dump. */
 const SQL =
   /^\s*(insert into |create table |drop table |pragma foreign_keys|-- (mysql|mariadb) dump|--\s+-- postgresql database dump)/i;
 
@@ -128,7 +128,7 @@ function evenLines(lines: readonly string[], delimiter: string) {
   return count >= least ? { fields, lines: count } : { fields: 0, lines: 0 };
 }
 
-/** Evidence for a table. @throws ERR_DATA without any */
+/** Returns the evidence that a file is a table. @throws ERR_DATA if there is no evidence */
 export function tableEvidence(head: Head, task: ProbeTask): Detected {
   const { lines, said } = sortLines(tableLines(head));
   const texts = lines.map(({ text }) => text);

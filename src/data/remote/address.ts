@@ -6,11 +6,11 @@ import type { ScratchFile } from '../open/scratch.ts';
 
 export type RemoteFile = ScratchFile & {
   readonly bytes: number;
-  /** Returns when the bytes [first, last) are in the file. @throws ERR_DATA, ERR_LIMIT, ERR_ABORTED */
+  /** Resolves once the bytes [first, last) are in the local copy. @throws ERR_DATA, ERR_LIMIT, ERR_ABORTED */
   bring(first: number, last: number): Promise<void>;
 };
 
-/** Files at addresses, by their names in messages. */
+/** Remote files, keyed by the name that messages show. */
 export type RemoteFiles = ReadonlyMap<string, RemoteFile>;
 
 /** Local path of a file: its local copy if it is remote, else `path` itself. */

@@ -29,7 +29,7 @@ export type Ask = {
 };
 
 export type Connection = {
-  /** The address in messages. */
+  /** The address as shown in messages. */
   readonly name: string;
   /**
    * Retries a request until `use` succeeds on the response. `ask` is called for each attempt, so it can resume with

@@ -63,8 +63,8 @@ export function fetchText(address: string, name: string): Promise<string | undef
 }
 
 /**
- * Rejects a folder address with a password or query: it appears in messages and files, and gets file names appended.
- * @throws ERR_CONFIG
+ * Rejects a folder address with a password or query. The address is shown in messages and files, and file names are
+ * appended to it. @throws ERR_CONFIG
  */
 export function checkOpen(address: string, what: string): void {
   if (shownAddress(address) === address) return;

@@ -9,11 +9,11 @@ type Headers = Readonly<Record<string, string>>;
 type Refusal = { readonly status: number; readonly headers: IncomingHttpHeaders };
 
 export type Target = {
-  /** The address in messages. */
+  /** The address as shown in messages. */
   readonly name: string;
   /** URL and headers of the next request. */
   sign(method: string, headers: Headers): Promise<{ readonly url: URL; readonly headers: Headers }>;
-  /** Takes a redirect or the right region from a response. True if the request should be repeated. */
+  /** Applies the redirect or the corrected region from a response. True if the request should be repeated. */
   corrected(refusal: Refusal): boolean;
   /** Advice after a refusal to read or write. */
   readonly remedy: string;

@@ -19,7 +19,7 @@ function rowsOfPart(data: Exclude<Dataset, Corpus>): number {
   return Math.max(grain, Math.min(rowsMax.samples, fitting));
 }
 
-/** Rows of a range, in memory. */
+/** Returns a range of rows as an in-memory data set. Spilled rows are copied from the file. */
 function rowsHere(tools: Tools, data: Samples, range: Range): Samples {
   const { spill, ...rest } = data;
   const some = { ...rest, first: 0, rows: range.last - range.first };

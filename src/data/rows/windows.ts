@@ -157,7 +157,7 @@ export type TakeRows = (
   share?: { readonly member: number; readonly members: number },
 ) => void;
 
-/** For one thread, with a reader of its own. */
+/** Creates the `TakeRows` function of one thread. `reader` must be private to that thread. */
 export function openTaking({ arena }: Pick<Tools, 'arena'>, reader: RowReader): TakeRows {
   let leased: (() => void)[] = [];
   const bring = (range: Range, at: number) => {

@@ -15,7 +15,7 @@ export type ColumnUses = {
   readonly doubt: string | undefined;
   /** The columns to predict, if there are several. */
   readonly targets: readonly number[];
-  /** The column that names the groups of the rows; −1: none. */
+  /** Index of the column with each row's group, or −1. */
   readonly group: number;
   /** The option that gives a column a special role, such as row weights. */
   readonly roles: ReadonlyMap<number, string>;
@@ -39,7 +39,7 @@ const rolesOf = (
     ),
   );
 
-/** Number of the column that names the groups of the rows; −1: none is asked for. @throws ERR_CONFIG */
+/** Index of the column with each row's group; −1 if the options name none. @throws ERR_CONFIG */
 export function groupAt(
   columns: readonly ColumnFacts[],
   { group }: SamplesOptions,

@@ -32,7 +32,7 @@ const counts = {
   /** Numbers such as <0.1, with a unit or without. */
   limits: 12,
   times: 13,
-  /** Texts that are no number, date or time. */
+  /** Texts that do not parse as a number, date or time. */
   unread: 14,
   otherUnits: 15,
   /** Dates that are valid day-first, and valid month-first: two of the formats in assembly/parse/dates.ts. */
@@ -67,11 +67,11 @@ const ranges = {
    */
   plain: 26,
   grouped: 29,
-  /** Other texts that are numbers, by their decimal sign. */
+  /** Other texts that parse as a number: with a decimal point, with a decimal comma, or as a time in hours. */
   pointed: 32,
   comma: 35,
   hours: 38,
-  /** Days since 1970 of the dates, with the day first (03/04 is in April), the month first, and the year first. */
+  /** The dates as days since 1970, read day-first (03/04 is in April), month-first, and year-first. */
   daysFirst: 41,
   monthsFirst: 44,
   yearsFirst: 47,
@@ -85,7 +85,7 @@ export type ColumnFacts = Readonly<Record<keyof typeof counts | keyof typeof dou
     readonly rows: number;
     readonly unit: string;
     readonly unitFirst: boolean;
-    /** Bits for how times are written. */
+    /** Flags for the time notations that occur: `TIME_BITS` in assembly/parse/profile.ts. */
     readonly timeBits: number;
     /** A 64-bit hash set of the `unread` texts: each text sets one bit. */
     readonly unreadBits: bigint;
@@ -101,7 +101,7 @@ export type ColumnFacts = Readonly<Record<keyof typeof counts | keyof typeof dou
     readonly dated: boolean;
   };
 
-/** Bits of times like 1:02:15 and like 59:30. In a column with both, 59:30 has minutes and seconds. */
+/** Mask of the `timeBits` for 1:02:15 and for 59:30. In a column with both notations, 59:30 means mm:ss. */
 export const BOTH_TIMES = 3;
 const UNIT_FIRST = 4;
 

@@ -67,7 +67,7 @@ function alikeDoubts(column: ColumnFacts, categories: readonly string[]): readon
 const MEASURE =
   /^[+-]?[\d.,' ]*\d(?: ?([µmkcd]?[glm]|[kmg]?w|[km]?v|t|lbs?|oz|in|ft|yd|mi|m²|sqm|sqft|ha|[kmgt]i?b|[km]?hz|°[cf]|[%‰])| (\p{L}{3,}))\.?$/iu;
 
-/** Doubt about a column that is not read as numbers, because the units differ: 2 kg, 500 g. */
+/** Warns of a column that is not read as numbers because its units differ: 2 kg, 500 g. */
 function unitDoubts({ texts, ...column }: ColumnFacts): readonly string[] {
   const found = [...texts.keys()].map((text) => MEASURE.exec(text));
   const units = new Set(found.map((parts) => parts?.[1] ?? parts?.[2]));
@@ -145,7 +145,7 @@ function judgeIdentifier(column: ColumnFacts): Judged | undefined {
   if (!isIdName(name) || column.numbers < all || !hasIntegers(column)) return undefined;
   // This is an estimate. In a borderline case, the second profiling pass counts exactly.
   const distinct = distinctNumbers(column);
-  // Only two values make a flag, such as "member", not an identifier.
+  // A column with only two values is a flag, such as "member", not an identifier.
   if (Math.round(distinct) <= 2) return undefined;
   return distinct * ROWS_EACH > 2 * all ? out('identifier') : judged(openCategories);
 }
@@ -237,7 +237,7 @@ function judgeDate(
 }
 
 type Judging = TableOptions & {
-  /** The columns have names, so a column without a name is an index. */
+  /** True if the table has a header. An unnamed column is then a row index. */
   readonly named: boolean;
   readonly asked?: 'categorical' | 'numeric' | 'text' | undefined;
 };

@@ -175,7 +175,7 @@ async function labelRows(
   return { ...found, classes: like?.classes ?? [] };
 }
 
-/** The ids of the rows and their groups, where columns of the table have them. */
+/** Collects the id and the group of each row, if the table has such columns. */
 async function rowNames(
   parsed: Parsed,
   probe: Probe,

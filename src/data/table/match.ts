@@ -3,7 +3,7 @@
 //
 //   trained on   score, group, score, final        score 1, score 2
 //   a file has   final, score, score               the same two, with a doubt: their order may have changed
-//                score, group, final               ERR_DATA: which of them it has is not known
+//                score, group, final               ERR_DATA: it is unclear which score this is
 import { SystemError } from '../../base/errors.ts';
 import { quoted, errorAt } from '../parse/codes.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
@@ -13,7 +13,7 @@ import { allColumns } from './targets.ts';
 import { distinctNames } from '../probe/csv.ts';
 import { groupsOf, someOf } from '../lists.ts';
 
-/** Fields of a file by a normal form of their names, `key`. */
+/** Groups the field indices of a file by their names, normalized with `key`. */
 const fieldsBy = (names: readonly string[], key: (name: string) => string) =>
   groupsOf(names.keys(), (field) => key(names[field]!));
 

@@ -64,7 +64,7 @@ export function reference({ name, at }: Pick<ColumnFacts, 'name' | 'at'>): strin
   return /^[\w.-]+$/.test(name) ? name : name === '' ? String(at) : quoted(name);
 }
 
-/** True if a column of plain numbers with this name is a feature: no index, identifier or date. */
+/** True if a column of plain numbers with this name is a feature, not an index, identifier or date. */
 export function isPlainName(name: string): boolean {
   return name !== '' && !namesRows(name) && !DATE_NAME.test(name) && !isEvent(name);
 }

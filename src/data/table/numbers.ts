@@ -32,7 +32,7 @@ export const enough = (cells: number, all: number) => {
 export const asPoint = (column: ColumnFacts) => column.numbers + column.points;
 export const asComma = (column: ColumnFacts) => column.numbers - column.fractions + column.commas;
 
-/** True if the plain numbers of a column are integers, by their sum. */
+/** Guesses whether the plain numbers of a column are integers, by testing their sum. */
 export const hasIntegers = (column: ColumnFacts) => Number.isInteger(plainRange(column).sum);
 
 /** The decimal sign of a column whose cells fit only one sign. */
@@ -64,7 +64,7 @@ export function thousandsDoubts(
   });
 }
 
-/** Doubt about a column that is left out as an identifier or a text, though most of its cells are numbers. */
+/** Warns if a column is dropped as an identifier or text although most of its cells are numbers. */
 export function leftOutDoubt(column: ColumnFacts, judgement: Judgement | undefined): string[] {
   if (judgement?.kind !== 'out' || judgement.why === 'asked') return [];
   const [all, cells] = [present(column), column.numbers + column.eithers];

@@ -62,7 +62,7 @@ function spellingsOf(total: number, decimal: ',' | '.'): string[] {
   });
 }
 
-/** Columns of numbers to predict. */
+/** The numeric target columns. */
 const predictedIn = ({ label, features }: FilePlacing): readonly Pick<LabelPlan, 'at' | 'form'>[] =>
   label !== undefined
     ? [label].filter(({ kind }) => kind === 'number')

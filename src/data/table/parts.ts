@@ -3,7 +3,7 @@
 //     sold                2023-01-02 14:30     sold, and its weekday, month and hour: weekday of sold
 //     admitted, left      two dates            the days between them, too
 //     BP                  120/80               two numbers
-//     tools               Excel;R              a truth for each choice
+//     tools               Excel;R              a boolean for each choice
 import { amountIn } from '../cells/amounts.ts';
 import { dateOf } from '../cells/dates.ts';
 import { choicesIn, numbersIn } from '../cells/pieces.ts';

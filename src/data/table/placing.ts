@@ -26,7 +26,7 @@ export type FilePlacing = {
   readonly habits: Habits;
   /** The word table of each text column, by field. */
   readonly lexicons?: ReadonlyMap<number, Numbering>;
-  /** A column that names the rows, and one that names their groups; −1: none. */
+  /** The column with the row ids, and the column with each row's group; −1 if absent. */
   readonly id?: number;
   readonly group?: number;
   /** Codes that stand for missing values in any column. */

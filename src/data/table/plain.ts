@@ -55,7 +55,10 @@ const isPlainFeature = (feature: FeatureColumn): boolean =>
   // With a decimal comma, 1.234 means 1234.
   feature.form?.decimal !== ',';
 
-/** The label column of a later file, −1 without one; undefined unless the rest are the schema's numbers, in order. */
+/**
+ * Index of the label column in a file for a trained model, or −1 without one. Undefined unless the other columns are
+ * the schema's numeric features, in order.
+ */
 function laterLabel(probe: Probe, schema: Schema, options: SamplesOptions): number | undefined {
   const shape = shapeOf(probe);
   if (schema.targets !== undefined) return undefined;
@@ -69,7 +72,7 @@ function laterLabel(probe: Probe, schema: Schema, options: SamplesOptions): numb
   return isInOrder && hasNoOthers && schema.features.every(isPlainFeature) ? at : undefined;
 }
 
-/** The label column if the first lines show plain numbers in all other columns, −1 without a label; else undefined. */
+/** Index of the label column, or −1. Undefined unless the first lines show plain numbers in all other columns. */
 export function plainLabel(probe: Probe, options: SamplesOptions): number | undefined {
   const { like, group, table = {} } = options;
   const shape = shapeOf(probe);

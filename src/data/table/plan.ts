@@ -69,7 +69,7 @@ type Reading = {
   readonly coded?: SamplesOptions['coded'] | undefined;
   /** The numeric fields whose missing cells stay NaN. */
   readonly gaps: { has(field: number): boolean };
-  /** The selected words of columns of texts, and their rarity. */
+  /** The vocabulary of each text column, with the inverse document frequencies (`rarity`). */
   readonly words: ReadonlyMap<number, Pick<WordsColumn, 'words' | 'rarity' | 'cut'>>;
 };
 

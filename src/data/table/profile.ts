@@ -1,4 +1,4 @@
-// Reads all cells of a table, for the facts of its columns.
+// Reads all cells of a table to compute its column statistics (facts.ts).
 import { parseFiles, requireRows, type FilePlan } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
 import { chunksTogether } from '../parse/profile.ts';

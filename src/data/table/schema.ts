@@ -21,7 +21,7 @@ export type Part = {
     | { readonly of: 'days'; readonly form: CellForm; readonly since: string }
     /** One of several numbers in a cell: 120/80. */
     | { readonly of: 'number'; readonly nth: number }
-    /** Whether a cell names this choice; the separator stands between several choices. */
+    /** Whether a multiple-choice cell contains `choice`. The cell is split at `separator`. */
     | { readonly of: 'choice'; readonly choice: string; readonly separator: string }
   );
 
@@ -102,7 +102,7 @@ export type FeatureColumn = NumberColumn | CategoryColumn | CodeColumn | WordsCo
 export type TargetColumn = (
   | CodeColumn
   | (NumberColumn & { readonly categories?: undefined })
-  /** Classes that are numbers: 1 and 1.0 are one. */
+  /** Numeric classes: 1 and 1.0 are the same class. */
   | (NumberColumn & { readonly categories: readonly string[] })
 ) & {
   /** Why it was taken as classes or as numbers, if neither the model nor the user decided. */
@@ -149,7 +149,7 @@ export const predictsDates = ({ schema }: { readonly schema?: unknown }): boolea
 export const cellName = ({ name, part }: Pick<FeatureColumn, 'name' | 'part'>): string =>
   part?.column ?? name;
 
-/** One feature for each column of the file. */
+/** Keeps only the first feature of each file column. */
 export function ownColumns(features: readonly FeatureColumn[]): readonly FeatureColumn[] {
   const seen = new Set<number>();
   return features.filter(({ at }) => seen.size < seen.add(at).size);

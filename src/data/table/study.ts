@@ -31,7 +31,7 @@ import { learnWords, lexiconOf } from './vocabularies.ts';
 export type TableReading = {
   readonly schema: Schema;
   readonly placing: FilePlacing;
-  /** Kind of the labels, as the cells show. */
+  /** Kind of the labels, inferred from the cells. */
   readonly labels?: Labelling;
   readonly notes: readonly string[];
   readonly doubts: readonly string[];

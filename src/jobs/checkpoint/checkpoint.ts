@@ -80,8 +80,8 @@ async function tellAll(talk: Talk, own: readonly SavedState[]): Promise<readonly
 }
 
 /**
- * The number of partitions to resume with. A single-host run may have used fewer than its job had. Its number is kept
- * if that gives every worker at least one.
+ * The number of partitions to resume with. A single-host run may have used fewer partitions than its job had. That
+ * smaller number is kept if every worker still gets a partition.
  */
 function partitionsAfter({ partitions, kept }: Told, { threads }: World): number {
   const workers = threads.reduce((sum, own) => sum + own, 0);
@@ -150,7 +150,7 @@ export function findStates(
   });
 }
 
-/** @throws ERR_CONFIG when the states are of another training */
+/** @throws ERR_CONFIG if the states belong to a different training */
 function checkIdentity(directory: string, before: Identity, now: Identity): void {
   const differences = differencesOf(before, now);
   if (differences.length === 0) return;
@@ -299,7 +299,7 @@ type Means = {
   readonly arena: Arena;
 };
 
-/** @throws ERR_CONFIG when the states are of another training */
+/** @throws ERR_CONFIG if the states belong to a different training */
 export async function openCheckpoint(
   job: SavedJob,
   begun: Begun,

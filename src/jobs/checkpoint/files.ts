@@ -33,7 +33,7 @@ export type StateCard = {
   readonly occurring?: boolean | undefined;
   readonly identity: Identity;
   readonly written: string;
-  /** Files with parts of a large state, in its folder. */
+  /** The part files of a large state, which are in its parts folder. */
   readonly files?: readonly StateFile[] | undefined;
 };
 

@@ -11,7 +11,7 @@ import { absoluteJob, optionPaths, renamed, validationFiles } from '../job-files
 
 /** Identifies files by content, not by path. */
 type Content = readonly Pick<DataFile, 'bytes' | 'sha256'>[];
-/** Hashes of the files that options name, by option. The hash of the file of --validation is in `data`. */
+/** Hashes of the files named by options, keyed by option. The --validation file is hashed in `data` instead. */
 type Hashes = Readonly<Record<string, string>>;
 
 export type Identity = {
@@ -24,7 +24,7 @@ export type Identity = {
   readonly data: Content;
   /** Files of a user's own program; none for a built-in model. */
   readonly program: Content;
-  /** Absent in states of earlier versions, which have only the names of these files. */
+  /** Hashes of the files named by options. States of earlier versions have only the file names. */
   readonly named?: Hashes;
 };
 

@@ -21,7 +21,7 @@ export async function freeOn(directory: string): Promise<number> {
   return bavail * bsize;
 }
 
-/** @throws ERR_LIMIT */
+/** @throws ERR_LIMIT if `directory` has too little free space for `bytes` */
 export async function checkDisk(directory: string, bytes: number): Promise<void> {
   const free = await freeOn(directory);
   if (free > bytes) return;
@@ -58,5 +58,5 @@ export const canReadFromDisk = (
   { input, mustNotSpill, groupBy }: Pick<LooseModel, 'input' | 'mustNotSpill' | 'groupBy'>,
   given: Readonly<Record<string, unknown>>,
 ): boolean =>
-  // Groups are ranked in memory.
+  // Ranking within groups needs the rows in memory.
   input !== 'corpus' && mustNotSpill !== undefined && groupBy?.(given) === undefined;

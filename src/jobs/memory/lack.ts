@@ -95,7 +95,7 @@ function moreProcesses(training: Training, wantedBytes: number): number | undefi
   return most > size ? Math.min(most, enough, limits.hostsMax) : undefined;
 }
 
-/** Bytes that a training needs and has, and the reason why it needs them in memory. */
+/** A memory shortfall: bytes needed, bytes available, and why the data must be in memory. */
 type Lack = { readonly need: number; readonly room: number; readonly why: string };
 
 const lackText = ({ model, job }: Training, { need, room, why }: Lack) =>

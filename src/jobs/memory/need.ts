@@ -32,7 +32,10 @@ type Parallelism = { readonly threads: number; readonly workers?: number; readon
 
 const workersOf = ({ threads }: World) => threads.reduce((sum, own) => sum + own, 0);
 
-/** Rows are divided among the hosts before they are counted. Ratings are not: each host keeps only its users'. */
+/**
+ * Thread, worker and host counts for the memory estimate. Sizes of samples are already divided among the hosts. Sizes
+ * of ratings are totals, although each host keeps only the ratings of its own users.
+ */
 export function parallelismOf({ host: { threads }, model, world }: Training): Parallelism {
   if (world.size === 1) return { threads };
   if (model.input !== 'ratings') return { threads, hosts: world.size };

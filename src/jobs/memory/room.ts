@@ -12,7 +12,7 @@ import type { TrainJob } from '../job.ts';
 /** Default fraction of the machine's memory for a run. The rest is for other programs and the file cache. */
 const defaultShare = 0.8;
 
-/** Fraction of a host's address space for the needs estimated here. Logs and per-thread memory take the rest. */
+/** Fraction of a host's address space that the estimated need may fill. Logs and per-thread memory take the rest. */
 export const estimatedShare = 0.9;
 
 /** Bytes of the values of all rows (`numbers`), and of their labels and offsets (`others`). */

@@ -12,7 +12,7 @@ import { rowBytes, roomOf, measuredFrom, uselessOptionError } from './room.ts';
 /** Bytes per row for the curves of a page: errors sorted by value, or the steps of the scores. */
 const drawnBytes = { numbers: 48, classes: 90 } as const;
 
-/** Bytes of labels and predictions of all rows, which an evaluation compares in the end. */
+/** Bytes that an evaluation needs to keep the labels and predictions of all rows until it compares them. */
 function comparedBytes(sketch: Sketch, isDrawn: boolean): number {
   if (sketch.kind === 'ratings') return 0;
   if (sketch.labels !== 'number') return 4 * sketch.rows;

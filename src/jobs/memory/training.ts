@@ -32,7 +32,7 @@ import {
 } from './need.ts';
 import { processesFor, refuse } from './lack.ts';
 
-/** Fraction of the memory left by the model that rows may fill. The margin allows for errors in the estimates. */
+/** Rows may fill this fraction of the memory that the model leaves free. The rest covers estimation errors. */
 const keptShare = 0.7;
 
 /** Upper bound for a measured read speed (the file cache), and the speed assumed if it cannot be measured. */

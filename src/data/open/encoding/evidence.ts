@@ -16,7 +16,7 @@ export type Evidence = {
   /** Counts of valid multi-byte UTF-8 characters, and of invalid bytes. */
   readonly valid: number;
   readonly stray: number;
-  /** 1-based place of the first word with a byte that is not UTF-8. */
+  /** 1-based line and column of the first word that is not valid UTF-8. */
   readonly line: number;
   readonly column: number;
 };

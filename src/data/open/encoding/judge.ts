@@ -69,7 +69,7 @@ function chanceOf(word: string, language: Language): number {
 export type Reading = { readonly encoding: string; readonly words: readonly string[] };
 
 export type Judgement = Reading & {
-  /** The likeliest reading that gives another text. `behind`: how much lower its log-likelihood is. */
+  /** The runner-up: the likeliest encoding that yields different text. `behind`: the gap in log-likelihood. */
   readonly other?: Reading & { readonly behind: number };
 };
 

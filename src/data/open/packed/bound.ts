@@ -4,7 +4,7 @@ import { SystemError } from '../../../base/errors.ts';
 import { bytesText } from '../../../base/format.ts';
 import { limits } from '../../../base/limits.ts';
 
-/** @throws ERR_DATA if a file of `packed` bytes may not unpack to as many as `bytes` */
+/** @throws ERR_DATA if the unpacked size `bytes` exceeds the limit for a file of `packed` bytes */
 export function assertBounded(path: string, packed: number, bytes: number): void {
   const { unpackedBytes, unpackedRatio } = limits;
   if (bytes <= Math.max(unpackedBytes, packed * unpackedRatio)) return;

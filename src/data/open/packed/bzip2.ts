@@ -1,4 +1,4 @@
-// Inflates bzip2, which Node does not have: a block at a time, about as fast as the command does.
+// A bzip2 decoder, since Node has none. It inflates one block at a time, about as fast as the bzip2 command.
 //
 // The coding of a block, in this order: run lengths, Burrows-Wheeler transform, move-to-front, runs of 0 as numbers
 // in base 2, Huffman codes.
@@ -7,7 +7,7 @@ const BLOCK = 0x314159;
 const BLOCK_END = 0x265359;
 const END = 0x177245;
 const END_END = 0x385090;
-/** Longest code in bits, and number of successive symbols that use one table of codes. */
+/** Maximum code length in bits, and number of consecutive symbols that share a Huffman table. */
 const LONGEST = 20;
 const GROUP = 50;
 
@@ -114,7 +114,7 @@ function toFront(list: Uint8Array | number[], place: number): number {
   return found;
 }
 
-/** The table of codes that each group of symbols uses. */
+/** Reads the index of the Huffman table for each group of symbols. */
 function readSelectors(bits: Bits, tables: number): Uint8Array {
   const order = Array.from({ length: tables }, (_, i) => i);
   return Uint8Array.from({ length: bits.read(15) }, () => {

@@ -1,4 +1,4 @@
-// Compressed files: inflates their bytes.
+// Inflates compressed files.
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { readPieces } from '../../parse/stream.ts';

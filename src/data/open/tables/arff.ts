@@ -86,7 +86,7 @@ export async function openArff(task: OpenTask): Promise<Opened> {
   let last = 0;
   let isData = false;
   const refuse = (rule: string, line: string) => errorAt(task.path, last, 1, rule, quoted(line));
-  /** The row of the table that a line becomes, if any. */
+  /** Parses a line. Returns a data row, the column names for `@data`, or undefined for any other line. */
   const rowIn = (line: string): readonly Cell[] | undefined => {
     if (line === '' || line.startsWith('%') || /^@(relation|end)\b/i.test(line)) return undefined;
     if (isData) {

@@ -10,7 +10,7 @@ export type Fill = (put: (column: string, cell: Cell) => void) => void;
 
 type Column = {
   readonly name: string;
-  /** Some record has a cell in it. */
+  /** True if any record has a non-null value in this column. */
   filled: boolean;
   /** Number of records that have this column, and number of records that end with it. */
   records: number;
@@ -22,7 +22,7 @@ type Column = {
 
 /** Maximum number of distinct columns. With more, the keys are probably data, as in a dictionary. */
 const COLUMNS_MAX = 100_000;
-/** Tolerance for picking the last column: a different order in less than this share of records is ignored. */
+/** The last column is ambiguous if a runner-up comes last at least this often, relative to the winner. */
 const EXCEPTIONS = 0.1;
 
 export type Columns = {
@@ -48,7 +48,7 @@ function plainOnes(all: readonly Column[]): readonly Column[] {
 function arrange(all: readonly Column[]): Columns {
   const columns = plainOnes(all);
   const open = columns.filter(({ records, ends }) => records - ends < EXCEPTIONS * records);
-  // Put last the column that most records end with; on a tie, the later one.
+  // Move the column that most records end with to the end. On a tie, the later column wins.
   const [last, rival] = (open.length > 0 ? open : columns)
     .toReversed()
     .sort((a, b) => b.ends - a.ends);

@@ -1,9 +1,9 @@
 // Finds the rows inside a single JSON object, as written by web APIs and pandas:
 //
-//   {"count": 2, "results": [{…}, {…}]}                 a list of records, at any name
-//   {"age": {"0": 34, "1": 51}, "city": {…}}            a column at each name: pandas, unless told otherwise
+//   {"count": 2, "results": [{…}, {…}]}                 a list of records, under any key
+//   {"age": {"0": 34, "1": 51}, "city": {…}}            one column per key: the default of pandas
 //   {"age": [34, 51], "city": ["Paris", "Oslo"]}        the same as lists
-//   {"0": {"age": 34, "city": "Paris"}, "1": {…}}       a record at each name
+//   {"0": {"age": 34, "city": "Paris"}, "1": {…}}       one record per key
 //   {"columns": ["age"], "data": [[34], [51]]}          names and rows apart
 import { markedKey, withoutMarks } from './json-text.ts';
 

@@ -117,7 +117,7 @@ function headOf(bytes: ArrayBytes): { text: string; at: number } {
   return { text, at: from + length };
 }
 
-/** A type, or the fields of a structure: a name, its type, and its sizes if it is an array. */
+/** A NumPy dtype: a type string, or the fields of a structure. A field that is an array also has a shape. */
 type Type =
   | string
   | readonly (readonly [name: string | readonly string[], type: Type, shape?: readonly number[]])[];

@@ -145,7 +145,7 @@ function unmarkedCellsOf(record: object, between?: string): Fill {
     });
 }
 
-/** The rows within a file that is one object; undefined if the file has a record for each row. */
+/** Finds the rows if the whole file is a single JSON object; undefined if it has one record per row. */
 async function insideOf(json: JsonText): Promise<Inside | undefined> {
   let only: Found | undefined;
   for await (const found of textsOf(json)) {

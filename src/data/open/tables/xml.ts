@@ -10,7 +10,7 @@ export type Tag = {
   readonly text: string;
 };
 
-/** Characters by their names, in XML and HTML. */
+/** Named character entities of XML and HTML. */
 export const entities: Readonly<Record<string, string>> = {
   lt: '<',
   gt: '>',
@@ -48,7 +48,7 @@ export function attribute({ attributes }: Tag, name: string): string | undefined
   return value === undefined ? undefined : unescaped(value);
 }
 
-/** Tags of text that comes in pieces. */
+/** Tokenizes a stream of XML bytes, and yields its tags in batches. */
 export async function* tagsOf(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<readonly Tag[]> {
   const decoder = new TextDecoder();
   const tags = (text: string): Tag[] =>
