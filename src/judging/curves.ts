@@ -27,7 +27,7 @@ export type ClassCurves = {
   readonly calibration?: readonly Bin[];
 };
 
-/** Errors of the rows of a decile. `low`, `middle` and `high` are their 10th, 50th and 90th percentiles. */
+/** Prediction errors within one decile. `low`, `middle` and `high` are their 10th, 50th and 90th percentiles. */
 export type Errors = {
   readonly from: number;
   readonly to: number;

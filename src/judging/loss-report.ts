@@ -10,7 +10,7 @@ export const lossWords = {
 export type LossReport = {
   readonly name: keyof typeof lossWords;
   readonly value: number;
-  /** Half the width of its 95 % interval. */
+  /** Half the width of the 95 % confidence interval of `value`. */
   readonly margin?: number;
   /** Loss of always predicting the best constant; with exposures, the best constant per unit of exposure. */
   readonly guess: number;

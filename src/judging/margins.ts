@@ -7,7 +7,7 @@ import type { ClassReport } from './report.ts';
 /** 95 % of a normal distribution lie within this many standard errors of its mean. */
 export const normalWidth = 1.96;
 
-/** The larger side of the interval around `right / rows`. */
+/** Distance from `right / rows` to the farther end of its Wilson interval. */
 export function marginOfShare(right: number, rows: number): number {
   const [share, spread] = [right / rows, normalWidth ** 2 / rows];
   const middle = (share + spread / 2) / (1 + spread);

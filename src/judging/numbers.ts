@@ -46,7 +46,7 @@ function decilesOf({ count, each, sortedAt }: KnownRows, truth: Of, error: Of): 
 type Learnt = {
   readonly loss?: NumberLoss | undefined;
   readonly exposures?: ArrayLike<number> | undefined;
-  /** Interval around each number. */
+  /** Prediction interval of each row. */
   readonly ends?: Ends | undefined;
   /** The numbers are days since 1970. */
   readonly dated?: true | undefined;

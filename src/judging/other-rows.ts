@@ -2,7 +2,7 @@
 // tested on rows drawn at random from such a table seems better than it is. Pure.
 import type { Report } from './report.ts';
 
-/** Minimum number of time changes between adjacent rows that is needed to detect an order. */
+/** Rows count as ordered only if the time differs between at least this many pairs of adjacent rows. */
 const stepsMin = 20;
 /**
  * Minimum fraction of these changes that go in the same direction. In random order about half do. In a table of several
@@ -21,12 +21,12 @@ export function stepsInOrder(times: Float32Array): number {
   return steps >= stepsMin && Math.max(later, earlier) >= orderedShare * steps ? steps : 0;
 }
 
-/** Minimum number of groups with several rows that is needed to detect a dependence. */
+/** Rows count as dependent only if at least this many groups have several rows. */
 const groupsMin = 10;
 /**
  * Rows count as dependent if predicting a label from the rest of its group leaves at most this fraction of the
- * baseline's error. The bar is strict for categories such as a city: they often correlate with the label, and new rows
- * rarely bring new ones. It is loose for ids, such as patients, which are often new.
+ * baseline's error. The limit is strict for categories such as cities: they often correlate with the label, and new
+ * rows rarely have an unseen one. It is loose for ids such as patients: new rows often have an unseen id.
  */
 const leftMax = { category: 0.25, identifier: 0.9 };
 

@@ -111,7 +111,7 @@ const splitAt = (fold: Int32Array, own: number): Split => ({
 });
 
 /**
- * Groups with rows on both sides of the split time are divided into this many parts: one to test, the rest to train.
+ * Groups that span the split time are dealt into this many sets. One set is tested, and the others are trained on.
  */
 const groupParts = 3;
 

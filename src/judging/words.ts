@@ -62,7 +62,7 @@ export function costText(report: ClassReport, { missed, falseAlarm }: Costs): st
   return `Its mistakes cost ${short(cost)}; ${guess} would cost ${short(Math.min(never, always))}.`;
 }
 
-/** A count that is more than this many standard deviations too low is hardly ever due to chance. */
+/** Interval coverage is reported as too low if it misses its target by more than this many standard deviations. */
 const chanceDeviations = 4;
 
 /** The share of the rows that lies in the intervals of a model, as a sentence. */

@@ -38,7 +38,7 @@ export function warnedText(name: WarningSignal, keepsStates: boolean): string {
 export const asksForState = (name: WarningSignal, keepsStates: boolean): boolean =>
   name === 'SIGUSR1' && keepsStates;
 
-/** The launcher of this rank is gone. */
+/** The fault for a rank whose launcher is gone. */
 export function orphanedFault(launcher: string): Fault {
   const message = `${launcher}, which started this process, is gone: nobody waits for it`;
   return { code: 'ERR_PEER_LOST', message };

@@ -8,15 +8,15 @@ export const relaxedSimd = '--experimental-wasm-relaxed-simd';
 const debugs = process.execArgv.some((option) => option.startsWith('--inspect'));
 
 /**
- * Node options for a host process. Only Node 20 needs the flag for relaxed SIMD. SIGUSR1 would open the debugger until
- * this library handles that signal; an address that no machine has prevents this.
+ * Node options for a host process. Only Node 20 needs the flag for relaxed SIMD. Until this library has installed its
+ * handler, SIGUSR1 would open the debugger. An inspector address that cannot be bound prevents that.
  */
 export const hostFlags: readonly string[] = [
   ...(process.versions.node.startsWith('20.') ? [relaxedSimd] : []),
   ...(debugs ? [] : ['--inspect-port=0.0.0.1:9229']),
 ];
 
-/** This process's Node options plus `hostFlags`. With --eval or --print only the flags, so the text is not rerun. */
+/** This process's Node options plus `hostFlags`. With --eval or --print only `hostFlags`, or the script would rerun. */
 function nodeOptions(): string[] {
   const { execArgv } = process;
   const isText = execArgv.some((option) => /^(-p?e?|--eval|--print)(=|$)/.test(option));

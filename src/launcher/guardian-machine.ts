@@ -58,7 +58,7 @@ export type GuardianInput =
 
 export type GuardianOutput =
   | { readonly kind: 'sendJob' }
-  /** `after`: who asked. If set, a training may finish its pass. */
+  /** `after`: the cause of the stop. If set, a training may finish its pass. */
   | { readonly kind: 'sendStop'; readonly after?: EarlyEnd }
   /** Ask for a checkpoint after the pass. */
   | { readonly kind: 'sendKeep' }
@@ -90,7 +90,7 @@ type Loading = Extract<JobEvent, { kind: 'load' }>;
 export class GuardianMachine {
   readonly #config: GuardianConfig;
   #phase: 'starting' | 'working' | 'ending' | 'closing' | 'ended' = 'starting';
-  /** The request for an early end that the host has not answered yet or is working on. */
+  /** The pending request for an early end: the host has not answered it yet, or is finishing its pass. */
   #after: EarlyEnd | undefined;
   /** The message to show if there is no result. */
   #early: Fault | undefined;

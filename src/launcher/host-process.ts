@@ -88,13 +88,13 @@ function isOurs(thrown: unknown): boolean {
   return thrown instanceof AssertionError && thrown.message.startsWith('invariant broken');
 }
 
-/** The code for errors without one. While a user's program is trained, they are all attributed to that program. */
+/** Default code for errors that have no code. If the job trains a user's program, that program gets the blame. */
 const codeOfOthers = (job: Job): ErrorCode =>
   job.command === 'train' && isProgramPath(job.model) ? 'ERR_PROGRAM' : 'ERR_INTERNAL';
 
 /** The guardian's requests to the running job. They may arrive before the job can handle them. */
 class Requests {
-  /** Until the job can end early, a request is refused without a reason. */
+  /** Handles a request to end early. Until the job sets its own handler, requests are refused with an empty reason. */
   #end: (by: EarlyEnd) => string | undefined = () => '';
   #isStateAsked = false;
   #keep = () => {

@@ -22,7 +22,7 @@ type Serve = (own: Pick<HostEnvironment, 'channel' | 'exit'>) => Promise<void>;
 
 /** `serve` loads the code that a host runs, and serves the guardian with it. */
 export function startInnerHost(serve: Serve): HostProcess {
-  // Each emits the messages that the other one sends.
+  // The two ends of the channel: each emits the messages that the other sends.
   const [guardian, host] = [new EventEmitter(), new EventEmitter()];
   let connected = true;
   const sender =

@@ -37,7 +37,7 @@ export type Joined = {
   /** This host's name, for messages. */
   readonly host: string;
   readonly warning: string | undefined;
-  /** The process that started the ranks on this machine, if it is known and matters. */
+  /** The process that started the ranks on this machine. Undefined if unknown, or if the ranks were set up by hand. */
   readonly launcher: LauncherProcess | undefined;
   /** The place of this rank, as soon as it is known. @throws ERR_PEER_LOST, ERR_CONFIG */
   place(): Promise<ClusterPlace>;

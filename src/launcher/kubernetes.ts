@@ -39,11 +39,11 @@ const restartsMax = 20;
 const graceSeconds = (limits.lastPassMs + limits.lastScoresMs) / 1000 + 5;
 /** A long join timeout, because pods may have to wait for machines. */
 const podsJoinMs = 600_000;
-/** Exit codes of failures that a retry would repeat. A killed host process gives exit code 1. */
+/** Exit codes for which a retry does not help. 1 is not among them: it is also the code of a killed host process. */
 const finalCodes = [2, 3, 5, 6, 7, 124];
 /** Exit codes of hosts that lost a peer, or ended together with an evicted one. The API requires ascending order. */
 const lostCodes = [exitCodeOf('ERR_PEER_LOST'), earlyEnds.SIGTERM];
-/** A host's shared memory of 4 GiB, and Node. */
+/** Memory of a host: 4 GiB of shared memory, plus room for Node itself. */
 const hostBytes = 5 * 2 ** 30;
 /** The user and group `node` of Node's images. */
 const nodeGroup = 1000;

@@ -54,7 +54,7 @@ export type LauncherOutput =
   | { readonly kind: 'start'; readonly rank: number }
   /** Send the host its job, with the port that rank 0 listens on. */
   | { readonly kind: 'sendJob'; readonly rank: number; readonly port: number }
-  /** `after`: who asked. If set, a training may finish its pass. */
+  /** `after`: the cause of the stop. If set, a training may finish its pass. */
   | { readonly kind: 'sendStop'; readonly rank: number; readonly after?: EarlyEnd }
   /** Ask for a checkpoint after the pass. */
   | { readonly kind: 'sendKeep'; readonly rank: number }
@@ -87,7 +87,7 @@ type Rank = {
 
 /** A host that was lost although the run was not asked to end. */
 export type Loss = {
-  /** Undefined if all that is known is that a connection between two hosts was lost. */
+  /** Undefined if a connection between two hosts broke, and it is unknown which host failed. */
   readonly rank: number | undefined;
   /** The last reported clock; undefined before the first one. */
   readonly clock: number | undefined;
@@ -206,7 +206,7 @@ export class LauncherMachine {
     }
   }
 
-  /** Sends the job to every host that is ready and whose port for rank 0 is known. */
+  /** Sends the job to every host that is ready. Hosts other than rank 0 wait until the port of rank 0 is known. */
   #deal(): Outputs {
     if (this.#phase !== 'starting' && this.#phase !== 'working') return [];
     const outputs: LauncherOutput[] = [];
@@ -344,7 +344,7 @@ export class LauncherMachine {
   /** If one host will have a result at the end of its pass, all will: they run the same program. */
   #onEnding(): Outputs {
     if (this.#phase !== 'closing' || this.#killed || this.#asked === undefined) return [];
-    // A host that is over has stopped, and the others cannot continue without it.
+    // If a host has already stopped, the others cannot finish the pass without it.
     if (this.#ranks.some(({ state }) => state === 'over' || state === 'gone')) return [];
     const { by } = this.#asked;
     this.#phase = 'ending';

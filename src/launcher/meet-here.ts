@@ -22,7 +22,7 @@ type Note = { readonly pid: number; readonly port: number; readonly secret: stri
 const host = '127.0.0.1';
 const everyMs = 25;
 
-/** The note of rank 0, if it exists and rank 0 still runs. */
+/** Reads the file that rank 0 wrote. Undefined if it is unreadable, or if rank 0 is not running. */
 function readNote(file: string): Note | undefined {
   try {
     const note = JSON.parse(readFileSync(file, 'utf8')) as Note;

@@ -22,7 +22,7 @@ export type LaunchPlan = {
   readonly spares: readonly RankPlan[];
   /** The name by which the others reach rank 0. */
   readonly rankZeroHost: string;
-  /** 0: any free one. */
+  /** Port of rank 0; 0 means any free port. */
   readonly port: number;
 };
 

@@ -20,7 +20,7 @@ export function shareOf(
   { all, free } = here(),
 ): number {
   const shared = Math.min(coresHere, isBound ? all : free);
-  // The set is this rank's own if cores would be left after giving every other rank as many.
+  // The pinned cores are this rank's alone if the other ranks, with as many cores each, would not use up `shared`.
   const isOwn = isBound && free * (localSize - 1) < shared;
   const fair = isOwn ? free : Math.max(1, Math.floor(shared / localSize));
   // A step may have fewer cores than were reserved for its batch script.

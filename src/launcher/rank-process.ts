@@ -37,8 +37,8 @@ export type RankProcess = {
 export const lastWordsMs = 200;
 
 /**
- * Calls `ended` when the process exits. Calls the function that it returns after the last output, or after
- * `lastWordsMs`.
+ * Calls `ended` when the process exits. `ended` returns a callback, which runs after the process's last output, or
+ * after `lastWordsMs`.
  */
 export function onExit(
   child: Pick<HostProcess, 'on' | 'once'>,

@@ -12,7 +12,7 @@ export type TerminalInput =
   | { readonly kind: 'orphaned'; readonly launcher: string }
   /** Nobody reads our standard output any more. */
   | { readonly kind: 'outputClosed' }
-  /** Every limits.aliveMs. Ticks are counted, not time, so that a suspended machine does not count as a silent one. */
+  /** Every limits.aliveMs. Silence is counted in ticks, not time, so a suspended machine does not seem lost. */
   | { readonly kind: 'tick' };
 
 export type Terminal = {

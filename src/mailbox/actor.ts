@@ -110,7 +110,7 @@ export function mailboxActor(boot: Boot, transfer: Transfer): MailboxActor {
     async gather(name, bytes, to) {
       const all = await outcome(() => there().link.gather(name, bytes, to));
       if (!all.ok) return all;
-      // The own bytes stay here: they may have to be sent again.
+      // This host's own part is not transferred to the caller: it may have to be sent again.
       const value = all.value.map((part) => (part === bytes ? new Uint8Array(0) : part));
       const buffers = value.flatMap(({ buffer }) =>
         buffer instanceof ArrayBuffer ? [buffer] : [],

@@ -10,13 +10,13 @@ type WaitAsync = (
 const { waitAsync } = Atomics as unknown as { readonly waitAsync: WaitAsync };
 
 export type Bell = {
-  /** Waits until there are more than `seen` calls, at most `ms`. Returns true if there are. */
+  /** Waits up to `ms` for the notification counter to move past `seen`. Returns false on timeout. */
   wait(seen: number, ms: number): Promise<boolean>;
 };
 
 export function openBell(i32: Int32Array, { calls }: Pick<Control, 'calls'>): Bell {
-  // `waitAsync` gets no timeout, which would cost two more turns of the event loop. So it may outlast the timer of
-  // `wait`, and is then reused by the next `wait`.
+  // `waitAsync` gets no timeout, because a timeout costs two more turns of the event loop. So it may still be pending
+  // when `wait` times out. The next `wait` then reuses it.
   let isListening = false;
   let answer: (called: boolean) => void = () => undefined;
   const rung = () => {

@@ -13,7 +13,7 @@ import { assert } from '../base/assert.ts';
 export type ClientConfig = {
   readonly rank: number;
   readonly size: number;
-  /** Number of tables. Readers decide how old a row may be. */
+  /** Number of tables. The client needs no staleness bounds: readers decide how old a row may be. */
   readonly tables: number;
   /** True if owners push values as clocks advance (essp, async, bsp); false if reads ask for values (ssp). */
   readonly eager: boolean;
@@ -43,7 +43,7 @@ export type ClientInput =
       readonly clock: number;
       /** Number of own batches that the values contain. */
       readonly includes: number;
-      /** Wants that the values answer. */
+      /** Ids of the read requests (wants) that these values answer. */
       readonly answers: readonly number[];
       readonly last: boolean;
     }
@@ -78,7 +78,7 @@ export class Client {
   readonly #included: number[];
   /** By owner: number of clocks that the owner's last push contained. */
   readonly #known: number[];
-  /** By table and owner: clocks of the last answer to a want of the whole table (ssp). */
+  /** By table and owner: number of clocks that the last answer to a whole-table read contained (ssp). */
   readonly #answered: number[][];
   readonly #visible: number[];
   readonly #wants = new Map<number, Want>();
@@ -122,7 +122,7 @@ export class Client {
     }
   }
 
-  /** The oldest own batch that some owner has not included; epoch + 1 when there is none. */
+  /** Epoch of the oldest own batch that some owner has not included; epoch + 1 if all batches are included. */
   get oldest(): number {
     return Math.min(this.#epoch, ...this.#included) + 1;
   }
@@ -177,7 +177,7 @@ export class Client {
     if (this.#config.eager) this.#known[from] = Math.max(this.#known[from] ?? 0, clock);
     for (const id of answers) outputs.push(...this.#answer(id, from, clock));
     outputs.push(...this.#moveVisible());
-    // If the owner has included a batch, there may be room for a clock that waits to be cut.
+    // With fewer batches in flight, a cut that `epochsMax` held back may go ahead.
     outputs.push(...this.#cut(false));
     return outputs;
   }

@@ -7,7 +7,7 @@ const fieldsBytes = 1024;
 const encoder = valueEncoder();
 const none = new Uint8Array(0);
 
-/** The value as the payload if it is long; else it goes into the header. */
+/** Puts a long value into the payload, and a short one into the header. */
 export function placed(value: unknown): {
   readonly inHeader: unknown;
   readonly payload: Uint8Array;

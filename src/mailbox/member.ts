@@ -125,7 +125,7 @@ export class Member {
     yield* this.#adoptTables();
     this.#tellDrops();
     const clock = this.#control.hostClock();
-    // Must be read after the clock: a worker sets the last clock before it passes it.
+    // `lastClock` must be read after `hostClock`: a worker sets `lastClock` before it gets past that clock.
     yield* this.#tellLast();
     if (clock <= this.#clock || !this.#hasRoom()) return;
     this.#clock = clock;

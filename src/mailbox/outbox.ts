@@ -19,7 +19,7 @@ const headerBytes = 96;
 type Link = {
   readonly budget: Budget | undefined;
   readonly waiting: Packet[];
-  /** True from the time when packets have to wait until senders are told that there is room again. */
+  /** Set when packets have to wait. Cleared when senders are told that there is room again. */
   full: boolean;
 };
 

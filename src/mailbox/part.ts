@@ -29,7 +29,7 @@ export type Part = {
   readonly finished: boolean;
   readonly waitingFor: string;
   packet(from: number, packet: Packet): void;
-  /** Called when threads may have moved, or links may have room. */
+  /** Called when threads may have made progress, or links may have room. */
   step(): void;
   /** Called when the links are idle. */
   idle(): void;

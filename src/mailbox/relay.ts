@@ -68,7 +68,7 @@ export class Relay {
   readonly #reports: Reported[] = [];
   /** Assignments that did not fit into a worker's ring yet, by worker of this host. */
   readonly #assigned: readonly Assignment[][];
-  /** Rank 0: clocks of work that was assigned and not reported, oldest first, by worker. */
+  /** On rank 0, by worker: the clocks of its assignments that have no report yet, oldest first. */
   readonly #out = new Map<number, number[]>();
   /** By worker: the ranks that have not yet confirmed that worker's shared bytes. */
   readonly #unflushed = new Map<number, Set<number>>();
@@ -112,7 +112,7 @@ export class Relay {
     return `the report of worker ${worker} on rank ${this.#rankOf(worker)} at clock ${clock}`;
   }
 
-  /** The scheduler's host knows the clocks of all; the others wait for its schedule. */
+  /** Rank 0 knows the clocks of all hosts. Any other host knows only its own clock, and waits for rank 0. */
   get standing(): Standing {
     const { rank, hosts } = this.#ports.cluster;
     if (rank > 0)

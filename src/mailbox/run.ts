@@ -96,7 +96,7 @@ export async function runMailbox(
         link.askEnd(code, cluster.run);
       }
       const { clocks, tableBytes } = part;
-      // Checked before errors: a stop may have aborted a wait for the table lock. Its caller informs the other hosts.
+      // Checked before errors: a stop may have aborted a wait for the table lock. The stop's caller tells the peers.
       if (control.stopped()) return { clocks, stopped: true, tableBytes };
       const end = endNow();
       if (end?.from === 'here') throw fromFault(end.fault);

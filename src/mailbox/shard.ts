@@ -27,7 +27,7 @@ export type ShardConfig = {
   readonly size: number;
   /** Number of rows of each table on all hosts together, and whether every host holds them all. */
   readonly tables: readonly ShardTable[];
-  /** Pushes values as clocks advance; else only in answers. */
+  /** True: values are pushed as clocks advance. False: they are sent only in answer to asks. */
   readonly eager: boolean;
   /** Pushes changed rows without waiting for clocks. */
   readonly asynchronous: boolean;
@@ -384,7 +384,7 @@ function addHeld(dirty: RowSet, held: RowSet, list: RowList): void {
   });
 }
 
-/** Marks newly cached rows as dirty if they have ever changed, or all of them without `changed`. */
+/** Marks newly cached rows as dirty. If `changed` is given, only the rows in that set are marked. */
 function addMissing(dirty: RowSet, held: RowSet, list: RowList, changed?: RowSet): void {
   eachRow(list, (row) => {
     if (!held.has(row) && (changed?.has(row) ?? true)) dirty.add(row);

@@ -31,7 +31,7 @@ export class VectorClock {
     return Math.min(...this.#clocks);
   }
 
-  /** Clocks that all parties except `party` have finished; its own if it is alone. */
+  /** Clocks that all parties except `party` have finished. If there is no other party, the clocks of `party`. */
   minExcept(party: number): number {
     if (this.#clocks.length === 1) return this.at(party);
     return Math.min(...this.#clocks.filter((_, other) => other !== party));

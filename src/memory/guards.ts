@@ -1,5 +1,5 @@
-// Guard zones are memory around a buffer that no kernel may write to. They hold a pattern. If it has changed after a
-// push, it shows on which side, and how far, a kernel went out of bounds.
+// Guard zones surround a buffer, and no kernel may write to them. They hold a byte pattern. After a push, changes in
+// the pattern show on which side, and how far, a kernel went out of bounds.
 //
 //   ▒▒▒▒▒▒▒ guard │ the place │ guard ▒▒▒▒▒▒▒
 import type { Arena } from './arena.ts';

@@ -225,7 +225,7 @@ export class KernelMeter {
     row.countingMs += this.#nowMs() - from;
   }
 
-  /** A random number of calls until the next timed one, at least 1, so that reading the clock takes little time. */
+  /** Draws the number of calls until the next timed one, at least 1. Shorter kernels are timed less often. */
   #skipped({ meanMs }: Row): number {
     if (meanMs >= shortMs) return 1;
     const most = 2 * Math.min(skippedMax, shortMs / Math.max(meanMs, 1e-6));

@@ -21,7 +21,7 @@ const RELAXED_PROBE = Uint8Array.of(
  */
 const relaxedSimd = () => WebAssembly.validate(RELAXED_PROBE);
 
-/** An installation from git, and bundles of programs, lack some variants. */
+/** Some variants are missing in an installation from git, and in bundled programs. */
 const hasVariant = (variant: KernelVariant) => hasPackageFile(fileOf(variant));
 
 /**

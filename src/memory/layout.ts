@@ -57,8 +57,8 @@ export const controlLine = {
   /** In a profiled run: rank + 1 of the host that this one waits for; cell 1: its clock. */
   awaited: 10,
   /**
-   * The barrier between passes for checkpoints: the clock at which all workers may continue. Cell 1: the last filing
-   * request that the supervisor has carried out.
+   * The barrier between passes for checkpoints: the clock at which all workers may continue. Cell 1: the number of the
+   * last request to save or restore files (`Filing`) that the supervisor has completed.
    */
   met: 11,
   /**

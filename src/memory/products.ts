@@ -1,6 +1,6 @@
 // Sizes of the work memory for matrix products: see assembly/linalg/gemm.ts.
 
-/** Panels of op(B), k × n. */
+/** Bytes of the panels that hold op(B), a k × n matrix. */
 export const panelBytes = (k: number, n: number): number => 32 * k * Math.ceil(n / 8);
 
 /** Work memory of a thread: a tile, and 16 strips of 512 columns. */

@@ -4,7 +4,7 @@ import { SystemError } from '../base/errors.ts';
 
 type UserKernels = Readonly<Record<string, (...args: number[]) => number>>;
 
-/** Prototype of the exports: only missing names are looked up here. */
+/** A proxy that refuses unknown kernel names. It is the prototype of the exports, so only missing names reach it. */
 function refusal(exported: readonly string[] | undefined): object {
   return new Proxy(
     {},

@@ -5,7 +5,7 @@ import { defineProgram, type PartitionWork, type PushContext } from '../program/
 import { openVisits, type Visits } from '../data/rows/blocks.ts';
 import { partitionRows, unpackBytes, storageCode } from './rows.ts';
 
-/** Number of rows that are read at once, and compared with some points before the next rows are read. */
+/** Number of rows in a chunk. Rows are read, and compared with points, one chunk at a time. */
 export const chunkRows = 64;
 /** Addresses of the columns' centres and scales. */
 export type Scaling = { readonly centres: number; readonly scales: number };

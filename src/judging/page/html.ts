@@ -23,7 +23,7 @@ import { text as script } from './client.ts?page';
 import { text as style } from './style.css?page';
 
 type JudgedPage = {
-  /** Model and files. */
+  /** Text that names the model and the files. */
   readonly about: string;
   readonly command?: string | undefined;
 } & (

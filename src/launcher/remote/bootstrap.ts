@@ -12,7 +12,7 @@ import { helloMark } from './protocol.ts';
 const program = [
   'const fs=require("fs"),os=require("os"),path=require("path"),url=require("url");',
   'let folder,parts=[],size=0;',
-  // Removes the folder after any end of this process but SIGKILL.
+  // Removes the folder however this process ends, except on SIGKILL.
   'const quit=()=>process.exit(1);',
   'process.on("exit",()=>{if(folder)fs.rmSync(folder,{recursive:true,force:true})});',
   'for(const name of ["SIGINT","SIGTERM","SIGHUP"])process.on(name,quit);',

@@ -36,6 +36,6 @@ export type Hello = { readonly node: string; readonly cores: number };
 /** Data that the bootstrap hands to the relay. */
 export type RelayBoot = {
   readonly folder: string;
-  /** Bytes of stdin that came with the end of the package. */
+  /** Bytes after the package that the bootstrap has already read from stdin. */
   readonly rest: Buffer;
 };

@@ -79,7 +79,7 @@ export function serveRelay({ folder, rest, input, output, exit }: RelayEnvironme
     const running = host?.pid !== undefined && host.exitCode === null && host.signalCode === null;
     if (!running) return finish(null, null);
     host?.kill('SIGKILL');
-    // The folder is removed even if that does not end the process.
+    // The folder is removed even if the process survives SIGKILL.
     setTimeout(() => finish(null, 'SIGKILL'), limits.killGraceMs);
   };
   const take = (message: ToRelay) => {

@@ -95,7 +95,7 @@ export function sshFault(host: string, code: number | null, lastWords: readonly 
   return { code: 'ERR_PEER_LOST', message: `${what}\ntry ssh ${host} node --version` };
 }
 
-/** The ssh command itself cannot be run. */
+/** The fault for an ssh command that cannot be started at all. */
 export function noSshFault(command: string, why: string): Fault {
   const message = `the command "${command}" cannot be started: ${why}`;
   return { code: 'ERR_CONFIG', message: `${message}\ninstall OpenSSH's client, or give --ssh` };

@@ -3,7 +3,7 @@ import type { Costs } from '../cost.ts';
 import { chosenBytes, rowsOf } from './rows.ts';
 
 export const clusters: Costs = {
-  /** Ignores the distances that bounds skip. So after many passes, the speed appears far above the machine's limit. */
+  /** Counts all distances, even if bounds skip them. So late passes seem far faster than the machine's limit. */
   kmeans_assign(args, data) {
     const { bytes, entries } = rowsOf(data, args);
     const { count, d, rowBytes } = args;

@@ -22,7 +22,7 @@ function entriesOf(
   return most === 0 ? 0 : (found * count) / most;
 }
 
-/** Each entry makes a random access to a vector over the rows. `last`: an entry with a high row index, for the size. */
+/** One random access per entry into a per-row vector. The row index of the entry at `last` estimates its length. */
 const scattered = (data: Data, entries: number, last: number) => ({
   bytes: entries * 8,
   operations: 2 * entries,
@@ -30,7 +30,7 @@ const scattered = (data: Data, entries: number, last: number) => ({
   among: 8 * data.i32(last),
 });
 
-/** The last entry of the first column, which is one of the longest. */
+/** Address of the last entry of the first column. That column is one of the longest, so the row index is high. */
 const lateEntry = (data: Data, { starts, entries }: { starts: number; entries: number }) =>
   entries + 8 * Math.max(0, data.i32(starts + 4) - 1);
 
@@ -99,7 +99,7 @@ export const linear: Costs = {
     return { bytes: 4 * (rows * count + cells), operations: 2 * rows * cells };
   },
   block_sweep: ({ count }) => ({ bytes: 4 * count * count, operations: 2 * count * count }),
-  /** Columns that change are read twice; most do not change. */
+  /** Counts one read per column. A column whose weight changes is read twice, but most weights do not change. */
   lasso_sweep({ count, starts, entries }, data) {
     const found = data.i32(starts + 4 * count);
     return scattered(data, found, lateEntry(data, { starts, entries }));

@@ -20,7 +20,7 @@ export const logistic: Costs = {
   losses_evaluate: (args, data) => overRows(data, args, 2, 48, 4 * exponential),
   logistic_product: (args, data) => overRows(data, args, 2, 8, 2),
   logistic_diagonal: (args, data) => overRows(data, args, 1, 8, 1),
-  /** Counts all rows, because a sample does not tell how many of them have a weight. */
+  /** Counts every row as weighted: a sample does not tell how many rows have a weight. */
   logistic_gram({ k, ...args }, data) {
     const { bytes, entries } = rowsOf(data, args);
     // Entries per row of the features with slots, assuming that they are as frequent as the others.

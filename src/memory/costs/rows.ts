@@ -1,5 +1,5 @@
 // The cost of reading the rows of a directory, for each storage format. The costs of kernels over rows build on it.
-// Many rows are sampled, because computing a cost must be much faster than the call.
+// If there are many rows, only a sample is read: computing a cost must be much faster than the call.
 import type { Data } from '../cost.ts';
 
 /** Arguments of kernels over rows: see assembly/data.ts. */

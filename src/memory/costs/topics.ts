@@ -45,7 +45,7 @@ export const topics: Costs = {
     const { first, last, plan } = args;
     const tokens = tokensWithin(data, args);
     const rowBytes = data.i32(plan + 4);
-    // Every topic is weighed for a token: four factors and a running sum.
+    // Five operations per token and topic: four factors of the topic's weight, and a running sum.
     const operations = (5 * tokens * rowBytes) / 4;
     return { bytes: tokens * (8 + rowBytes) + (last - first) * rowBytes, operations };
   },

@@ -68,7 +68,7 @@ export type Choice = Candidate & {
   readonly metrics: Metrics;
 };
 
-/** Sample size of trials, in rows. Data under both 2 · `sampleRows` rows and `wholeCells` cells skips the trials. */
+/** Rows in a trial's sample. Trials run only on data with at least twice as many rows, or `wholeCells` cells. */
 const sampleRows = 5000;
 const wholeCells = 1_000_000;
 /** Maximum size of a candidate's first trial, in cells (rows × columns). */
@@ -293,7 +293,7 @@ async function choose(session: Session, request: ChoiceRequest): Promise<Choice>
 
 /** The type of auto. It has no `train`: the job trains the candidate that `choose` returns. */
 export type Chooser = Omit<Defined<Samples, typeof table>, 'train' | 'evaluate' | 'predict'> & {
-  /** @throws ERR_CONFIG for several hosts or columns */
+  /** @throws ERR_CONFIG on several hosts, or for several target columns */
   choose(session: Session, request: ChoiceRequest): Promise<Choice>;
 };
 

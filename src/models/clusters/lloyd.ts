@@ -185,7 +185,7 @@ function openCentres(ctx: Ctx, rows: AllRows<Maps>, shape: Shape) {
       arena.wipe(counted, cells * 8);
       return { pass: 1, inertia: Infinity, fall: 1, random: prng.state() };
     },
-    /** One pass over all rows. With mini-batches the centres move after each; otherwise the new ones go to `next`. */
+    /** One pass over all rows. The new centres go to `next`; with mini-batches they are applied after each batch. */
     *improve(moved: number) {
       let [inertia, sums] = [0, 0];
       for (let part = 0; part < parts; part++) {

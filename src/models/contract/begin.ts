@@ -58,7 +58,7 @@ function compareNames(what: string, known: readonly string[], found: readonly st
   refuse(`${what} ${at + 1} of the model is "${known[at]}", of the data "${found[at]}"`, remedy);
 }
 
-/** Checks the classes of models that have parameters for each of them. */
+/** For models with per-class parameters: checks that the new data has the same classes. */
 export const checkClasses = ({ facts }: TrainedModel, classes: readonly string[]): void =>
   compareNames('class', facts['classes'] as readonly string[], classes);
 

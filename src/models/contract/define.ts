@@ -27,7 +27,7 @@ type DataOf<Kind> = Extract<Dataset, { readonly kind: Kind }>;
 type CutBy<Data, Options> = (data: Data, options: Options, hosts: number) => number | undefined;
 
 type KeepsAll<Options> = {
-  /** True if the model stores more per column than one row of weights, so that no column may be dropped. */
+  /** True if no column may be dropped, because the model stores more than one row of weights per column. */
   keepsAll?(options: Options): boolean;
 };
 
@@ -59,7 +59,7 @@ type Parts<Kind extends Dataset['kind'], O extends OptionTable, Data extends Dat
   /** Declares the facts and tensors of a saved model, with their rules. */
   state(stored: Stored): void;
   train(session: Session, request: TrainRequest<Data, ValuesOf<O>>): Promise<Learnt>;
-  /** Replaces `evaluate` for the test data after training. `false` means that `train` evaluates it itself. */
+  /** Replaces `evaluate` for the test data after training. `false`: `train` evaluates the test data itself. */
   readonly test?: Model<Data>['evaluate'] | false;
   readonly cutBy?: CutBy<Data, ValuesOf<O>>;
   mustNotSpill?(options: ValuesOf<O>): string | undefined;
@@ -142,7 +142,7 @@ function checkFirst(
   checkSameData(host.arena, from, data);
 }
 
-/** Sets the partition count that suits the data. Several hosts must keep the partitions they read their rows with. */
+/** Sets the partition count that suits the data. Skipped on several hosts, where loading has fixed the partitions. */
 function withCut<Data extends Dataset, Options>(
   { world }: Session,
   request: TrainRequest<Data, Options>,

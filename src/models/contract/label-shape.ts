@@ -20,7 +20,7 @@ export type LabelValue = {
 
 export type LabelShape = {
   readonly kind: 'class' | 'number';
-  /** The reason, as a phrase after "since". */
+  /** The reason for `kind`, worded to follow "since" in a message. */
   readonly why: string;
 };
 
@@ -30,7 +30,7 @@ const FEWEST = 5;
 /** A gapless integer range that starts at this value or above is numeric: ages, years and the like. */
 const RANGE_FROM = 10;
 const RARE_ROWS = 5;
-/** Thresholds below which the largest value is rare: its row count divided by the commonest value's row count. */
+/** Thresholds for calling the largest value rare, as shares of the most frequent value's row count. */
 const RARE_SHARE = 0.07;
 const RARE_SHARE_APART = 0.25;
 const RARE_SHARE_ANY = 0.001;

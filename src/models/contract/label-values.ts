@@ -40,7 +40,7 @@ export async function rowsOfClasses(
   const own = new Array<number>(classes.length).fill(0);
   for (const block of blocks) {
     const [first, rows] = [block.target / 4, 'rows' in block ? block.rows : block.documents];
-    // An index loop, not an iterator: it runs only once, so V8 has not optimised it yet.
+    // An index loop, because this code runs only once, and an iterator is slow until V8 has optimised it.
     for (let at = first; at < first + rows; at++) {
       const label = arena.i32[at]!;
       if (label >= 0) own[label]! += 1;

@@ -12,7 +12,7 @@ type Labelled = Pick<Samples, 'classes' | 'rows'>;
 
 const fraction = /^[+-]?\d*[.,]\d*[1-9]\d*$/;
 
-/** True if the labels are over 20 distinct numbers that have fractions or average fewer than 10 rows each. */
+/** True for over 20 distinct numeric labels, if any has a fraction or there are fewer than 10 rows per label. */
 export function areNumbers({ classes, rows }: Labelled): boolean {
   if (classes.length <= 20) return false;
   const areMany = classes.length > rows / 10 || classes.some((name) => fraction.test(name));

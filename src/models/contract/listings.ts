@@ -7,7 +7,7 @@ export type TopicRow = {
   readonly share: number;
   /** Words of the topic, the best first. */
   readonly words: readonly string[];
-  /** Share in each period; NaN: no documents. */
+  /** The topic's share in each period; NaN for a period without documents. */
   readonly overTime?: readonly number[];
   /** Mean NPMI of its words, in [−1, 1]. */
   readonly coherence?: number;
@@ -39,7 +39,7 @@ export type TopicDetail = {
     readonly lift: number;
     readonly relevance: number;
   }[];
-  /** The nearest of the largest topics, by Hellinger distance, 0 … 1. */
+  /** The most similar topics among the largest ones, with their Hellinger distances, 0 … 1. */
   readonly near: readonly { readonly topic: number; readonly distance: number }[];
   /** The documents with the largest shares of the topic. */
   readonly documents: readonly { readonly document: string; readonly share: number }[];
@@ -71,7 +71,7 @@ export type ListingRequest = {
 
 export type TopicsListing = TopicsDone & { readonly details: readonly TopicDetail[] };
 
-/** A direction, part or atom that rows are composed of. */
+/** A basis vector of a factor model: a principal direction, an NMF part or a dictionary atom. */
 export type Factor = {
   readonly factor: number;
   /** Share of the variance (directions) or of the sum of all values (parts). Absent for atoms. */

@@ -207,15 +207,15 @@ export type RankingRequest<Data> = {
 };
 
 export type Codes<Data> = {
-  /** The name prefix of a code's columns, and their count. */
+  /** Returns the number of code columns, and the prefix of their names. */
   of(facts: TrainedModel['facts']): Pick<CodePredictions, 'name' | 'columns'>;
-  /** Decodes: the rows that the codes approximate. */
+  /** Reconstructs approximate rows from their codes. */
   restore(session: Session, trained: TrainedModel, codes: Data): Promise<CodePredictions>;
 };
 
 export type Model<Data extends Dataset> = {
   readonly name: string;
-  /** The model's use, and the usual name of the method: for `perpetuum models`. */
+  /** The text in `perpetuum models`: what the model is for, and the usual name of its method. */
   readonly summary: string;
   /** The objective, with an explanation of its symbols in the lines below; absent if it has no closed formula. */
   readonly formula?: string;
@@ -246,7 +246,7 @@ export type Model<Data extends Dataset> = {
   readonly whole?: boolean;
   /** True if the training state is split across the hosts, so that each holds only a share. */
   spreads?(data: Data, options: ModelOptions): boolean;
-  /** The model learns the names of the rows, too. */
+  /** True if the training needs the names (ids) of the rows, too. */
   readonly ids?: boolean;
   /** Minimum number of partitions, unless the user sets the number: see `partitionsFor`. */
   readonly partitions?: number;

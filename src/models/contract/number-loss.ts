@@ -41,7 +41,7 @@ export const intervalOption = {
   }),
 };
 
-/** @throws ERR_CONFIG for an interval around classes, scores or rates */
+/** @throws ERR_CONFIG if --interval is given for a task other than regression, or together with --exposure */
 export function checkInterval({
   task,
   interval,

@@ -166,7 +166,7 @@ function narrowed(
   return { ...from, facts: { ...from.facts, features: count }, tensors: from.tensors.map(narrow) };
 }
 
-/** Wraps `train` to use occurring columns only. `state` declares the tensors. `keepsAll`: the options forbid this. */
+/** Wraps `train` to use only the columns that occur, unless `keepsAll` returns true. `state` declares the tensors. */
 export function onOccurring<Values>(
   train: Train<Values>,
   state: (stored: Stored) => void,
@@ -197,7 +197,7 @@ export function onOccurring<Values>(
         from: narrowed(session, from, { ...numbering, widths: widthsOf(state, from.facts) }),
       }),
     }).catch(async (thrown: unknown) => {
-      // The caller may use the rows again.
+      // Restores the column indices after a failure, too: the caller may use the rows again.
       await renumber({ kind: 'restore' }).catch(() => undefined);
       throw thrown;
     });

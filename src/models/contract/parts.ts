@@ -251,7 +251,7 @@ export async function writeParts(
   const ends = await collectEnds(crew, tensors, { members, parts: planned });
   const collected = collectWindows(crew, planned);
   const written: (readonly [number, Part])[] = [];
-  // Parts of own rows come first: for these no host waits for another.
+  // Parts made of this host's own rows are written first, because they need no waiting for other hosts.
   const order = [...planned.entries()].sort(([, a], [, b]) => +a.isCollected - +b.isCollected);
   for (const [i, part] of order.filter(([, { by }]) => by === rank)) {
     written.push([i, await writePart(place!, part, blocksOf(crew, part, { ends, collected }))]);

@@ -52,7 +52,7 @@ export type TopicPredictions = {
   readonly kind: 'topics';
   readonly documents: number;
   readonly topics: number;
-  /** Shares of a document's topics: of all topics by number if probabilities were requested, else the largest first. */
+  /** A document's topic shares, largest first. If probabilities were requested: all topics, in index order. */
   readonly of: (document: number) => Mixture;
 };
 

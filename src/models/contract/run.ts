@@ -46,7 +46,7 @@ function described(data: Dataset): Dataset {
   return { ...samples, columnNames: [] };
 }
 
-/** True if a run of the job was ended early. Only rank 0 knows it by itself, and all hosts have to agree. */
+/** True if a run of the job was ended early. Only rank 0 knows this, so it tells the others: all hosts must agree. */
 export const hasEndedEarly = ({ host, world }: Session): Promise<boolean> =>
   together(world, 'early end', async (talk) => {
     return (await talk.exchange(host.endedBy !== undefined))[0] === true;

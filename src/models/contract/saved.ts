@@ -185,7 +185,7 @@ export async function loadModel(
   const stays = (tensor: Tensor, all: readonly Tensor[]) => {
     if (tensor.type === 'U8') return false;
     if (typeof staying === 'boolean') return staying && areLarge([tensor]);
-    // Named tensors all stay in their files, or are all loaded: the sum of their sizes decides.
+    // The tensors listed in `staying` either all stay on disk, or are all loaded. Their total size decides.
     const isNamed = ({ name }: Tensor) => staying.includes(name);
     return isNamed(tensor) && areLarge(all.filter(isNamed));
   };

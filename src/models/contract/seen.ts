@@ -12,12 +12,12 @@ import type { Seen } from '../explain/fields.ts';
 /** Wider data gets no statistics: they would be the largest part of the saved model. */
 const columnsMax = 5_000;
 
-/** Sums for each column, and for each column in each class. The latter are empty if there would be too many. */
+/** Sums per column, and per class and column. The per-class arrays are empty if they would be too large. */
 type Sums = Readonly<
   Record<'counts' | 'sums' | 'squares' | 'least' | 'most' | 'classRows' | 'classSums', Float64Array>
 >;
 
-/** A separate function per row, because V8 optimises it much sooner than it would one long loop over all rows. */
+/** Adds one row to the sums. V8 optimises a function that is called per row much sooner than one long loop. */
 function addRow(all: Sums, row: SomeRow, label: number): void {
   const { counts, sums, squares, least, most, classRows, classSums } = all;
   const { cells, from, count, scale, columns } = row;

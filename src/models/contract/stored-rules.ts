@@ -8,7 +8,7 @@ export type Stored = {
   /** A fact that is an integer ≥ `least`. */
   count(name: string, least: number): number;
   flag(name: string): boolean;
-  /** A fact without a check, for the model's own rules; undefined if it is missing. */
+  /** Returns a fact unchecked, so that the model can check it itself; undefined if it is missing. */
   fact(name: string): unknown;
   /** A fact that is one of `choices`. */
   choice(name: string, choices: readonly string[]): void;
@@ -19,7 +19,7 @@ export type Stored = {
   floats(name: string, shape: readonly number[]): void;
   /** A tensor of integers in [least, end). */
   integers(name: string, length: number, range: readonly [least: number, end: number]): void;
-  /** A tensor of integers without a check of its values, for the model's own rules. */
+  /** Returns a tensor of integers with its values unchecked, so that the model can check them itself. */
   cells(name: string, shape: readonly number[]): Int32Array;
   /** Offsets at which `count` lists begin in other tensors, ascending from 0. Returns the total length of the lists. */
   starts(name: string, count: number): number;

@@ -124,7 +124,7 @@ export function unusedLines<Data extends Dataset>(
   };
   const idle = typed.flatMap((name) => {
     const why = unused[name];
-    // Lock-step is the same as bsp.
+    // No lock-step warning with --consistency bsp, which asks for exactly that.
     return !why || (why === together && consistency === 'bsp') ? [] : [[name, why] as const];
   });
   return linesOf(model.name, idle);

@@ -117,7 +117,7 @@ export async function openCurves(asked: Asked, sample: Samples, unit: Unit) {
   const rows = sampleRows(session, sample, curveRows);
   const cells = rows.blocks[0]!.x;
   const rowsBytes = rows.rows * rows.stride * 4;
-  /** Number of points whose rows are predicted together. */
+  /** Maximum number of curve points in one batch of predictions. */
   const most = Math.max(1, Math.floor((4 * limits.explainedCellsMax) / rowsBytes));
   const meansWith = async ({ columns }: Pick<Field, 'columns'>, given: readonly Given[]) => {
     const mark = arena.mark();

@@ -118,7 +118,7 @@ export type Weighed = Field & Pick<ColumnExplained, 'gain'>;
 export type Effects = Pick<ColumnExplained, 'coefficient' | 'categories'> &
   Required<Pick<ColumnExplained, 'effect'>>;
 
-/** Contributions of a row's fields to its score, added to the mean, in the order of `fields`. */
+/** A row's score as `mean` plus one contribution per field, in the order of `fields`. */
 export type Shares = { readonly mean: number; readonly adds: readonly number[] };
 
 export type Explainer = {

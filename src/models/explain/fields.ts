@@ -83,7 +83,7 @@ export function valueText(feature: FeatureColumn | undefined, x: number): string
   return unit === undefined ? short(x) : `${short(x)} ${unit}`;
 }
 
-/** The two values of a column that stands for a word. */
+/** Labels for the two values of a word column: absent and present. */
 export const wordTexts = ['not in the text', 'in the text'] as const;
 
 export function cellOf({ feature, columns }: Field, row: ArrayLike<number>): string {
@@ -111,6 +111,6 @@ export type Seen = {
   readonly deviations: readonly number[];
   readonly least: readonly number[];
   readonly most: readonly number[];
-  /** Share of the rows in each class, and its means. Absent for numbers, wide data, and models of earlier versions. */
+  /** Per class: its share of the rows, and its column means. Absent for regression, wide data, and older models. */
   readonly classes?: readonly { readonly share: number; readonly means: readonly number[] }[];
 };

@@ -22,7 +22,7 @@ function logarithmicMean(a: number, b: number): number {
   return Math.abs(apart) < 1e-6 ? Math.exp((a + b) / 2) : (Math.exp(b) - Math.exp(a)) / apart;
 }
 
-/** Weights c of the scores' changes between two rows, with f(to) − f(from) = Σ_i c_i (to_i − from_i). */
+/** Given the scores of two rows, returns coefficients c such that f(to) − f(from) = Σ_i c_i (to_i − from_i). */
 export function factorsBetween(
   from: readonly number[],
   to: readonly number[],

@@ -1,5 +1,5 @@
-// Explains any model from its predictions alone. A column's importance is how much they change when it is shuffled. A
-// row's Shapley values are estimated from random orders of its columns (Štrumbelj and Kononenko 2014).
+// Explains any model from its predictions alone. A column's importance is how much shuffling it changes the
+// predictions. A row's Shapley values are estimated from random orders of its columns (Štrumbelj and Kononenko 2014).
 import { createPrng } from '../../base/prng.ts';
 import type { Samples } from '../../data/dataset.ts';
 import { limits } from '../../base/limits.ts';
@@ -30,7 +30,7 @@ async function estimateShares(
   const orders: (readonly number[])[] = [];
   let from = 0;
   for (let draw = 0; draw < draws; draw++) {
-    // Each order is also used backwards: the first field of one is the last of the other.
+    // Antithetic sampling: every second draw reverses the order of the previous one.
     const last = draw % 2 === 1 ? orders.at(-1) : undefined;
     if (last === undefined) from = prng.below(sample.rows);
     const keys = fields.map(() => prng.uniform());

@@ -1,4 +1,4 @@
-// Copies some rows of samples as dense rows, whose cells can be changed.
+// Makes a dense copy of some rows of the data, so that their cells can be changed.
 import { createPrng, type Prng } from '../../base/prng.ts';
 import type { Samples } from '../../data/dataset.ts';
 import type { Arena } from '../../memory/arena.ts';

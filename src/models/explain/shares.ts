@@ -1,5 +1,5 @@
-// Writes the contribution of each cell of every row to the row's score, as a table: row, mean, score, and a column
-// for each column of the file.
+// Writes a table of how much each cell contributes to its row's score. The table's columns are row, mean, score, and
+// one for each column of the data file.
 import { dirname, resolve } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
 import type { Samples } from '../../data/dataset.ts';

@@ -28,6 +28,6 @@ export function openComponents(facts: Facts & WhitenFacts, tensors: Tensors) {
   return openProjection(facts, tensors, vectors);
 }
 
-/** Opens the mapping of a row to the space of a learned distance. */
+/** Returns a function that projects a row with the matrix of a learned distance metric. */
 export const openPlaces = (facts: Facts, tensors: Tensors) =>
   openProjection(facts, tensors, tensors.floats('matrix', facts.features));

@@ -83,7 +83,7 @@ export type Block = {
   readonly x: number;
   readonly z: number;
   times(factor: Factor): void;
-  /** Adds Xᵀ z to the sums. The argument replaces z by other rows of `width` f32 each. */
+  /** Adds Xᵀ z to the sums. `z`: address of rows of `width` f32 each; default: the block's own `z`. */
   collect(z?: number): void;
   /** For dense rows: x ← x + z Vᵀ, with the packed form of Vᵀ. */
   add(panels: number): void;

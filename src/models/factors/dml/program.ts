@@ -13,7 +13,7 @@ import type { Stepping } from '../../phases.ts';
 import { eachBlock, factorBytes, packFactor, productBytes, widthFor } from '../products.ts';
 import { descend, openVectors, remember, vectorBytes, type Steps } from './lbfgs.ts';
 
-/** `count` lists of i32 row indices, each a row and `choices` candidates. The row pairs with the nearest one. */
+/** `count` lists of i32 row indices. Each holds a row and `choices` candidates; the nearest becomes its partner. */
 export type Pairs = { readonly at: number; readonly count: number; readonly choices: number };
 
 export type DmlOptions = {
@@ -191,7 +191,7 @@ function openMap(ctx: Ctx, rows: AllRows<Maps>, { d, n, rank, width, data }: Sha
       kernels.factor_columns(rank, d, unit, L, width, V);
       for (let i = 0; i < d * width; i++) f64[point / 8 + i] = f32[V / 4 + i]!;
     },
-    /** Forms pairs of each first row and its nearest candidate. */
+    /** Pairs the first row of each list with its nearest candidate. */
     pair({ count, choices, at }: Pairs, to: 'near' | 'far'): void {
       kernels.pairs_nearest(count, choices, width, at, Z, ctx.buffer(to));
     },

@@ -50,7 +50,7 @@ export async function factorize(session: Session, data: Samples, ask: Factorize)
     /** `left`: the loss, ½ ‖X − W H‖² or the divergence. `squares`: ‖X‖². */
     left,
     squares,
-    /** Σ w of each vector. */
+    /** For each vector, the sum of its codes w over the rows. */
     weights: [...results.slice(5, rank + 5)],
     converged: results[rank + 5] === 1,
   };
@@ -75,7 +75,7 @@ export const relativeError = (left: number, squares: number): number =>
   squares > 0 ? Math.sqrt((2 * Math.max(0, left)) / squares) : 0;
 
 type Coding = {
-  /** `name`: the term for one vector, such as "atom". `count`, `tensor`: keys of their count and of their tensor. */
+  /** `name`: the term for one vector, such as "atom". `count`, `tensor`: keys of the vectors' count and tensor. */
   readonly name: string;
   readonly count: string;
   readonly tensor: string;

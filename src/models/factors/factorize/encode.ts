@@ -22,7 +22,7 @@ type Coding = Readonly<Record<'count' | 'weights' | 'z' | 'w' | 'work', number>>
 
 type RowsContext = Context<FactorizeOptions> & { readonly shape: ReturnType<typeof shapeOf> };
 
-/** Updates the codes w of some rows by their products z; returns the rows' part of the objective. */
+/** Updates the codes w of some rows, given z = H x. Returns these rows' part of the objective. */
 export function encode(
   ctx: RowsContext,
   { count, weights, z, w, work }: Coding,

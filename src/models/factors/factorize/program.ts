@@ -41,7 +41,7 @@ type State = {
   fall: number;
   /** True if the last pass lowered the objective by no more than the `leastGain` threshold. */
   isSmall?: boolean;
-  /** The option's value when the run began. Checkpoints of version 0.1.0 lack it. */
+  /** The value of the option `leastGain` when the run began. Checkpoints of version 0.1.0 lack it. */
   readonly leastGain?: number;
 };
 

@@ -36,7 +36,7 @@ export type ArrayStore = {
 
 type Tools = Pick<Context<unknown>, 'arena' | 'buffer'>;
 
-/** A buffer with two counters, both in units: the end of this host's file, and the memory left for arrays. */
+/** A buffer with two counters, in multiples of `unitBytes`: the end of this host's file, and memory left for arrays. */
 export const storeEnds = { name: 'storeEnds', bytes: 8 };
 
 /** Opens the store of a worker. All workers must have opened theirs before any makes an array. */
