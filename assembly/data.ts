@@ -183,7 +183,7 @@ export function isDense(storage: i32, count: i32, directory: usize, d: i32, n: i
     const x = load<usize>(directory + (<usize>(i * (count / some)) << 4));
     for (let j = 0; j < d; j += 16) zeros += popcnt(i8x16.bitmask(i8x16.eq(v128.load(x + j), i8x16.splat(0))));
   }
-  // Rows are padded with zeros to 16 bytes; these do not count.
+  // Subtracts the zeros that pad each row to a multiple of 16 bytes.
   return (n > 16 ? 2 : 4) * (zeros - some * (-d & 15)) < some * d;
 }
 
@@ -288,7 +288,7 @@ export function columns_moments(
   }
 }
 
-/** Column k of a list (i32). Without a list, it is column k itself. */
+/** Returns list[k], a column index (i32), or k itself if `list` is 0. */
 // @ts-ignore: decorator
 @inline
 export function columnOf(list: usize, k: usize): usize {

@@ -4,7 +4,7 @@
 //   lda      lend ─▶ the sampler's first pass (sample.ts, first.ts) ─▶ take back
 //   medlda   p(z = k) ∝ (n_dk + α) m_kw / (m_k + Vβ)
 //
-//   the model   starts  V + 1 × i32: word w's entries are starts[w] … of  topics i32, counts i32
+// The model's counts are sparse rows: `starts` (V + 1 i32) has each word's first index in `topics` and `counts` (i32).
 import { fraction } from '../random';
 import { ALPHA, COUNTS, K, ROW_BYTES, STARTS, TABLE, TOPICS, TOTALS, VBETA, WORDS } from '../medlda/plan';
 

@@ -112,7 +112,7 @@ export function slotOf(topic: i32, scale: u32, buckets: i32, mask: i32, empty: i
   }
 }
 
-/** Empties an entry. Topics that went to a later bucket because this one was full move back. */
+/** Empties an entry, and moves back the topics that overflowed from its bucket into later ones. */
 export function release(slot: usize, scale: u32, buckets: i32, mask: i32, empty: i32, entries: usize): void {
   let hole = slot, b = <i32>((slot - entries) >>> 4);
   const empties = i32x4.splat(empty);

@@ -168,7 +168,7 @@ export function lda_sample(first: i32, last: i32, stateLow: i32, stateHigh: i32,
         value = f32x4.add(value, v128.shuffle<f32>(zero, value, 0, 4, 5, 6));
         value = f32x4.add(value, v128.shuffle<f32>(zero, value, 0, 1, 4, 5));
         v128.store(running + j, f32x4.add(value, carry));
-        // In this order, only one addition depends on the previous four entries.
+        // `carry` is added last, so that the loop's dependency chain is one addition per four entries.
         carry = f32x4.add(v128.shuffle<f32>(value, value, 3, 3, 3, 3), carry);
       }
       const owned = <f64>f32x4.extract_lane(carry, 0);

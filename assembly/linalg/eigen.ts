@@ -117,7 +117,7 @@ export function symmetric_eigen(n: i32, A: usize, values: usize, work: usize): v
   tridiagonalize(n, A, values, beside, work);
   accumulate(n, A);
   for (let first = 0; first < n; first++) {
-    // Only values that are not finite need more than 60 steps.
+    // 60 steps are enough, unless the matrix contains NaN or infinity.
     for (let steps = 0; steps < 60; steps++) {
       let last = first;
       for (; last + 1 < n; last++) {

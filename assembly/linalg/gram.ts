@@ -35,8 +35,8 @@ export function addOuter(
 }
 
 /**
- * Turns second moments into correlations, in place. G comes with (n + 1)² values, whose last row has the sums Σ w x
- * and Σ w. It is replaced by the lower triangle of n × n values
+ * Turns second moments into correlations, in place. On entry G has (n + 1)² values, and its last row holds Σ w x and
+ * Σ w. On return G is the lower triangle of the n × n matrix
  *
  *   (Σ w (x_a − m_a)(x_b − m_b) + ridge δ_ab) / (σ_a σ_b)        σ_a²: the numerator for a = b
  *

@@ -1,4 +1,4 @@
-// Reducers: alternatives to A ← A + Δ, by which the owner of rows applies deltas. For i < count, delta row i is applied
+// Reducers: update rules that the owner of rows can use in place of A ← A + Δ. For i < count, delta row i is applied
 // to base row rows[i]. A row has rowBytes bytes, a multiple of 16. A reducer returns −1, or the index of the first row
 // that would become non-finite; earlier rows are already updated. A custom reducer takes the same arguments as
 // rows_add_nonnegative.

@@ -9,7 +9,7 @@
 // conjugate gradients then minimize over the free variables, u ≠ 0 (gradient projection, Nocedal & Wright, chapter 16).
 import { high64, low64, madd, hsum } from '../simd';
 
-/** A step is halved this many times before it is given up. */
+/** Most step lengths that the line search tries, halving the step each time. */
 const TRIALS: i32 = 12;
 
 /** Distance of −g_j from the subdifferential of λ₁|u_j|, which is 0 at the optimum. */

@@ -113,7 +113,7 @@ function term(entry: usize, v: usize, skip: usize): f64 {
 
 /**
  * out[k] = Σ_i x_i,list[k] · v_i for k < count; v and out are f64. With a list, pass `place` as `map`. If `list` is 0,
- * pass `order` as `map`, with it and `starts` pointing at the first position; the sums then go to out[order[k]].
+ * pass `order` as `map`, and the sums go to out[order[k]]. `order` and `starts` then point at the first position.
  */
 export function columns_dots_sparse(
   count: i32, list: usize, map: usize, starts: usize, entries: usize, v: usize, out: usize,

@@ -54,9 +54,9 @@ export function phase_square_sums(n: i32, t: f64, y: usize, u: usize, sums: usiz
 }
 
 /**
- * Computes the slopes of the logistic loss, g = s c f'(z + t). The row weight c and the factor s are c1 and s1 for y =
- * 1, and c0 and s0 for y = −1. Adds six f64 to `sums`, without s: Σ c f, Σ c f', Σ c f'', Σ c a for y = 1, Σ c a for y
- * = −1, and Σ c H(a), with H as in phase_logistic_entropy.
+ * Computes the slopes of the logistic loss, g = s c f'(z + t). Rows with y = 1 use the weight c1 and the factor s1;
+ * rows with y = −1 use c0 and s0. Adds six f64 to `sums`, none of them scaled by s:
+ * Σ c f, Σ c f', Σ c f'', Σ c a for y = 1, Σ c a for y = −1, and Σ c H(a), with H as in phase_logistic_entropy.
  */
 export function phase_logistic_slopes(
   n: i32, t: f64, c0: f64, c1: f64, s0: f64, s1: f64, y: usize, z: usize, g: usize, sums: usize,

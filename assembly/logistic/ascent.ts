@@ -74,7 +74,7 @@ export function logistic_ascent(
   for (let j = first; j < last; j++) {
     const group = <i32>((<u64>a * <u64>j + <u64>c) % <u64>groups) * GROUP;
     const end = min(group + GROUP, count);
-    // The product of a group's factors 1 + e needs only one logarithm. Each factor is at most 2, so it stays finite.
+    // Σ ln(1 + e) is computed as ln Π (1 + e), to save logarithms. Factors are at most 2, so Π cannot overflow.
     let factors0: f64 = 1, factors1: f64 = 1;
     for (let i = group; i < end; i++) {
       const entry = directory + (<usize>i << 4);

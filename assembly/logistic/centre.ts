@@ -11,7 +11,7 @@
 /** D_j is at least this share of Σ s x_j², as rounding errors hide smaller differences. */
 const LEAST: f64 = 1e-7;
 
-/** In place: `means` goes from Σ s x_j to m_j (its last element, S, stays); `diagonal` from Σ s x_j² + l2 to D_j. */
+/** Replaces Σ s x_j in `means` with m_j, and Σ s x_j² + l2 in `diagonal` with D_j. means[d] holds S and is kept. */
 export function logistic_centre(d: i32, means: usize, diagonal: usize): void {
   const last: usize = <usize>d << 3, total = load<f64>(means + last);
   for (let j: usize = 0; j < last; j += 8) {

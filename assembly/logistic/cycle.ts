@@ -9,9 +9,9 @@
 // row records, {t, h} in f64.
 
 /**
- * One cycle over the `count` features in `list`. Features that are 0 and optimal there are removed from the list. w, g,
- * diagonal (Σ h x²) and step (Δ) have an f64 for each feature. Adds the optimality violations that it meets to the f64
- * at `sum`. Returns the number of features left in the list.
+ * One cycle over the `count` features in `list`. A feature leaves the list if its weight is 0 and 0 is optimal. w, g,
+ * diagonal (Σ h x²) and step (Δ) have an f64 for each feature. Adds the features' optimality violations to the f64 at
+ * `sum`. Returns the number of features left in the list.
  */
 export function logistic_cycle(
   count: i32, list: usize, partitions: i32, places: usize, l1: f64, l2: f64, w: usize, g: usize, diagonal: usize,

@@ -83,8 +83,8 @@ function gramDense(
  * G += Σ h_i x_i x_iᵀ over `count` rows, for the features that have slots.
  *
  *   map       (d + 1) × i32: the slot of each feature, ascending, or −1; the last one is the intercept's
- *   spacing   rows with h below it are sampled systematically: one row stands for all whose h add up to
- *             `spacing`. 0: every row counts
+ *   spacing   rows with h < spacing are subsampled: each time their h add up to `spacing`, one row is added
+ *             with this weight. 0: no subsampling
  *   G         the packed lower triangle of k × k f32
  *   work      2 (d + 16) · 4 + (d + 2) · 8 bytes; for dense rows as in src/memory/products.ts
  */

@@ -127,7 +127,7 @@ export function losses_evaluate(
     store<f64>(z + i, score);
     store<f64>(h + i, bend);
     add(sums, c * value);
-    // For a huge score the slope is practically 0, and so is their product.
+    // Clamping the score is safe: for a huge score the slope is practically 0, and so is slope · score.
     const energy: f64 = loss == LOGISTIC ? slope * max<f64>(-1e3, min<f64>(1e3, score)) : slope * score;
     add(sums + 8, c * (value - energy));
     if (u < 0) add(sums + 48, c * (value - energy));

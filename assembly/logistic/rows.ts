@@ -15,7 +15,7 @@ import { addRow, columnsOf, dotRow, pairsOf, valuesOf } from './row';
  * in the cache.
  */
 const GROUP: i32 = 32;
-/** Below this e, ln(1 + e) is computed as e (1 − e/2 + e²/3 − e³/4 + e⁴/5). */
+/** For e below this threshold, ln(1 + e) is computed as e (1 − e/2 + e²/3 − e³/4 + e⁴/5). */
 const SMALL: f64 = 1.0 / 1024;
 
 // @ts-ignore: decorator

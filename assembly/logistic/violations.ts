@@ -2,8 +2,8 @@
 
 /**
  * out_j ← the distance of −(g_j + l2 w_j) from the subdifferential of l1 |w_j|, for d features, f64. For w_j = 0 the
- * threshold is `near` ≤ l1 instead of l1, so that near violations count too. The positive distances of features with
- * w_j = 0 are also appended to `fresh` (f64). Returns the length of `fresh`.
+ * threshold is `near` ≤ l1 instead of l1, so that almost violating features count too. If w_j = 0 and the distance is
+ * positive, it is also appended to `fresh` (f64). Returns the length of `fresh`.
  */
 export function logistic_violations(
   d: i32, l1: f64, l2: f64, near: f64, w: usize, g: usize, out: usize, fresh: usize,

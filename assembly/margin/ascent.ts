@@ -7,9 +7,9 @@
 //           β_i y_i ≥ 0 for classes; |β_i| ≤ c and D = 0, or D = 1/2c for the squared loss
 //
 // With all other rows fixed, a row's best β has a closed form (Hsieh et al. 2008; Ho and Lin 2012). Shrinking: a row
-// leaves the active list if its β is optimal at a bound, by a margin above the previous pass's worst violation.
-// order.ts defines the order of a pass. Parallel lanes and the intercept (a feature of value B) work as in
-// assembly/logistic/ascent.ts.
+// leaves the active list if its β is at a bound, and the slope pushes it outwards by more than the previous pass's
+// worst violation. order.ts defines the order of a pass. Parallel lanes and the intercept (a feature of value B) work
+// as in assembly/logistic/ascent.ts.
 //
 // `line` is a lane's state, f64 cells:
 //   0  rows in the list                1  rows kept in the list

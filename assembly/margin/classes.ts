@@ -150,7 +150,7 @@ export function classes_ascent(
       }
       met += gapOf(own, most, u, a);
       leaveOut(own, y, least - limit, u, a);
-      // The floor is for rows near 0: their α moves to one class, but the sum of α stays accurate.
+      // The lower bound on q keeps Σ α accurate for rows with a norm near 0, whose α moves to one class.
       const q = max<f64>(share * (load<f64>(norms + (<usize>row << 3)) + boost), 1e-7 / c);
       if (violation > 1e-12) {
         worst = max<f64>(worst, violation);

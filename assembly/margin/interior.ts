@@ -7,7 +7,7 @@
 //   s − ξ = −t        αs = μ, (c − α)ξ = μ, and μ falls to 0        l2 w = Σ βx, Σ β = 0
 //
 // A step changes z by q = x·Δw + Δb, and each α by θ (m/α − n/(c − α) + t − σq), with θ = 1/(s/α + ξ/(c − α)). So
-// Δw solves (l2 I + Σ θxxᵀ) Δw = Σ (β + …) x − l2 w, for any m and n with the same matrix (Ferris and Munson 2002).
+// Δw solves (l2 I + Σ θxxᵀ) Δw = Σ (β + …) x − l2 w. The matrix is the same for any m and n (Ferris and Munson 2002).
 // Predictor-corrector (Mehrotra 1992): the predictor step aims at m = n = 0, and estimates Δα Δs and Δα Δξ. The
 // corrector step, which is the one taken, aims at m = μ − Δα Δs and n = μ + Δα Δξ.
 //

@@ -85,7 +85,7 @@ function fillExponents(old: i32, plan: usize, out: usize): f32 {
     v128.store(out + place, b, 16);
     if (place + 32 <= own) low = f32x4.pmin(low, f32x4.pmin(a, b));
   }
-  // The last vectors may have padding.
+  // `low` omits an incomplete last block, which has padding. Its topics are compared one by one below.
   let least = min(
     min(f32x4.extract_lane(low, 0), f32x4.extract_lane(low, 1)),
     min(f32x4.extract_lane(low, 2), f32x4.extract_lane(low, 3)),

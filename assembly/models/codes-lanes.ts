@@ -112,7 +112,7 @@ export function descendGroups(
   for (let group = work; group < end; group += each, W += rows) {
     const g = group + GRADIENTS, w = g + rows;
     scatter(bytes, w, W);
-    // W has the codes, so the gradients can use their memory.
+    // The codes are saved in W, so their buffer `w` is free as scratch for transposing the gradients.
     for (let at: usize = 0; at < rows; at += 16) v128.store(w + at, v128.load(g + at));
     scatter(bytes, w, g);
   }

@@ -134,7 +134,7 @@ export function codes_scale(
   return total;
 }
 
-/** sum + by · the two f32 at `w` */
+/** Returns sum + by · (w[0], w[1]), with the two f32 widened to f64. */
 // @ts-ignore: decorator
 @inline
 function addPair(sum: v128, by: v128, w: usize): v128 {

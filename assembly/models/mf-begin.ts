@@ -1,8 +1,8 @@
 // Warm start: initializes the rows of users or items from a trained factorization.
 
 /**
- * Initializes n rows of `lanes` lanes from the model. Row r has the id ids[r], and the model's row known[id]; if that
- * is −1, row r is left unchanged. The model's `rank` factors, times `unit`, go to the lanes from `skip` on. If `biases`
+ * Initializes n rows of `lanes` lanes from the model. Row r is copied from the model's row known[ids[r]], or is left
+ * unchanged if this index is −1. The model's `rank` factors, times `unit`, go to the lanes from `skip` on. If `biases`
  * is given, unit² · (bias + shift) goes to lane `bias`.
  */
 export function mf_begin(

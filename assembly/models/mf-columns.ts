@@ -16,8 +16,8 @@ export function mf_row_starts(rows: i32, counts: usize, starts: usize, cursors: 
 }
 
 /**
- * Appends each rating, as value − mean, at its row's cursor. If every > 1, only a subset is written: with which = 0,
- * the ratings whose part on the other side is a multiple of `every`; with which = 1, the rest.
+ * Appends each rating, as value − mean, at its row's cursor. If `every` > 1, only a subset is written. `which` = 0
+ * selects the ratings with otherPart[other] % every = 0, and `which` = 1 selects the rest.
  */
 export function mf_place_rows(
   count: i32, firstRow: i32, mean: f64, every: i32, which: i32, row: usize, other: usize, value: usize,

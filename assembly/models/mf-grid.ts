@@ -97,7 +97,7 @@ export function mf_partition(
   memory.fill(ends, 0, <usize>G << 2);
   const bytes = <usize>count << 2;
   const users = work, items = work + bytes, values = items + bytes, next = values + bytes;
-  // Without a branch, so that many ranks are fetched at once: a rating that is not kept is overwritten by the next.
+  // Branchless filter, so that the loads of ranks overlap. A dropped rating is overwritten by the next one.
   let kept: usize = 0;
   for (let j: usize = 0; j < bytes; j += 4) {
     const u = load<u32>(userRank + (<usize>load<u32>(user + j) << 2));

@@ -1,5 +1,5 @@
-// For users or items that are spread over several hosts: tracks which of their rows this host's ratings need, and
-// copies these rows.
+// Tracks which user or item rows this host's ratings need, and copies these rows. Used when the rows are spread over
+// several hosts.
 //
 //   needs   bitmap of n rows, ⌊n / 32⌋ + 1 records of { a bit per row, u32; number of needed rows before, i32 }
 

@@ -47,8 +47,8 @@ function squares64(count: i32, y: usize): f64 {
 }
 
 /**
- * The term of a rating in the objective of implicit feedback that is not part of Σ (p·q)²: (1+w)(1−s)² − s², computed
- * from √w and √w·s. It is 0 for a rating without weight.
+ * Implicit feedback: the term that a rating adds to the objective on top of Σ (p·q)². It is (1+w)(1−s)² − s², computed
+ * from √w and √w·s, or 0 if w = 0.
  */
 // @ts-ignore: decorator
 @inline

@@ -145,9 +145,9 @@ function decayItems(
  *   users, items   rows of the users' part, and of the block's itemCount items
  *   base           step size of each item
  *
- * Factors decay by decay + weight·prior, and biases by weight·prior (mf_rates): a user's with each rating, an item's
- * before each of the block's `slices`. Up to 12 bytes after the last value are read, but not used, so it must not be
- * at the end of the memory.
+ * Factors decay by decay + weight·prior, and biases by weight·prior (mf_rates). A user's row decays with each rating,
+ * an item's row before each of the block's `slices`. The kernel reads and ignores up to 12 bytes after `values`, so
+ * this array must not be at the end of the memory.
  */
 export function mf_block(
   runCount: i32, rowBytes: i32, slices: i32, bias: i32, itemCount: i32, eta: f32, weight: f32,

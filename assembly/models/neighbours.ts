@@ -133,7 +133,7 @@ function multiplyRare(count: i32, d: i32, point: usize, columns: usize, sums: us
   return norm;
 }
 
-/** Inserts into a row's list whichever of `some` points are near enough. z: the row's products with these points. */
+/** Checks `some` points, and inserts the near ones into a row's neighbour list. z: the row's dot products with them. */
 function sift(
   d: i32, x: usize, norm: f32, some: i32, first: i32, points: usize, norms: usize, most: f32, z: usize, skip: i32, k: i32,
   list: usize,

@@ -13,8 +13,8 @@ import { addGradient } from './row-products';
 import { scores64 } from './softmax';
 
 /**
- * Measures how much the duals of `count` rows violate Σ α = Σ e_y, and computes the matrix for their correction: r_k
- * += α_k − 1[y = k] (K × f64), matrix += diag α − ααᵀ (K × K f64, row-major).
+ * Measures how much the duals of `count` rows violate Σ α = Σ e_y, and computes the matrix for their correction:
+ * r_k += α_k − 1[y = k] (K × f64), matrix += diag α − ααᵀ (K × K f64, row-major).
  */
 export function mlr_dual_balance(
   count: i32, directory: usize, K: i32, rowBytes: i32, alpha: usize, r: usize, matrix: usize,

@@ -9,8 +9,8 @@
 // (Shalev-Shwartz & Zhang 2013; for several classes 2016; σ = number of partitions, Ma et al. 2015).
 //
 // Columns are centred without changing the data: z = Wᵀx − c (m_i − M) − s with m_i = x_i·x̄, M = ‖x̄‖², c = Σ steps,
-// s = Σ m_i steps. The intercept is a feature with the value B. Its ridge pulls it towards a centre that follows it
-// (method of multipliers), so at convergence the intercept is not penalized.
+// s = Σ m_i steps. The intercept is a feature with the value B. Its L2 penalty is centred on a point that tracks the
+// intercept (method of multipliers), so at convergence the intercept is not penalized.
 //
 // The state of one partition's pass is three rows of Kp × f32: bias · c · s. Padding lanes (Kp > K) have α = 0, and a
 // finite score that no maximum and no sum includes.
@@ -124,8 +124,8 @@ function negativeEntropy(bytes: usize, p: usize): f32 {
 
 /**
  * Runs steps j = first … last − 1 of a pass, visiting row i = (a·j + c) mod n. a and n are coprime, so each (a, c)
- * permutes the rows without an array. Adds two f64 to `sums`, both measured before each row's step: the duality gap Σ
- * KL(α_i ‖ softmax z_i), and the loss Σ −ln p_y.
+ * permutes the rows without an array. Adds two f64 to `sums`, both measured before each row's step: the duality gap
+ * Σ KL(α_i ‖ softmax z_i), and the loss Σ −ln p_y.
  *
  *   w             this partition's own weights, d × rowBytes
  *   state         bias, c, s (3 rows)

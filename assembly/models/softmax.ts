@@ -12,7 +12,7 @@ import { high64, hsum, low64, madd } from '../simd';
 import { isDense, openRow, rowColumns, rowValues } from '../data';
 import { addGradient, scores } from './row-products';
 
-/** OPEN: dense rows multiplied at once. FEW: minimum number of rows for which gemm repays packing the weights. */
+/** OPEN: dense rows multiplied at once. FEW: with fewer rows, packing the weights for gemm does not pay off. */
 const OPEN: i32 = 128;
 const FEW: i32 = 16;
 

@@ -93,7 +93,7 @@ export function softmax_gradient(
     const best = largest(K, z), top = load<f64>(z + best), target = load<f64>(z + y);
     if (chances) store<f64>(sums, max<f64>(load<f64>(sums, 8), top - smallest(K, z)), 8);
     exponentials(K, bytes, top, z);
-    // The sum without the row's own class keeps 1 − p_y and small losses accurate.
+    // The other classes are summed separately from the true class, which keeps 1 − p_y and small losses accurate.
     const own = load<f64>(z + y);
     store<f64>(z + y, 0);
     const others = total(bytes, z), sum = own + others;

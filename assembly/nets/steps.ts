@@ -37,8 +37,8 @@ export function net_momentum(
 }
 
 /**
- * For each row, v holds Adam's m followed by its v. β₁ and β₂ (`first`, `second`) are arguments, because V8 rebuilds a
- * vector constant at each use.
+ * One Adam step. The buffer `v` holds both moments of each row: first m, then v. β₁ and β₂ (`first`, `second`) are
+ * arguments, because V8 rebuilds a vector constant at each use.
  */
 export function net_adam(
   count: i32, list: usize, rowBytes: i32, rate: f32, first: f32, second: f32, epsilon: f32, decay: f32, apply: i32, w: usize, v: usize, G: usize,

@@ -3,8 +3,8 @@
 //   z[q] = Σ_t W[t] x[q + t]        q: an output pixel, and its window's start; t: a pixel and channel of the window
 //
 // Images are stored row by row, channels last. A convolution copies a few images at a time into scratch memory, with a
-// zero border and no padding between pixels. There a window is `down` runs of across · channels values, which the
-// matrix product reads directly. So no im2col matrix is written.
+// zero border and no padding between pixels. In this copy, each of a window's `down` rows is contiguous, with
+// across · channels values. The matrix product reads them directly, so no im2col matrix is written.
 //
 // `window` is a record of i32, written by src/models/nets/windows.ts. Its last fields are offsets into `work`.
 import { addColumn, addRows, close, DEPTH, gemm, gemm_pack, HEAD, multiplyStrips, ROWS, STRIP, TILE } from '../linalg/gemm';
@@ -166,7 +166,7 @@ export function net_conv_back(
   }
 }
 
-/** Packs a strip for `count` weights from index `first` on: the inputs that they multiply in `depth` windows. */
+/** Packs a gemm strip with the inputs that the weights [first, first + count) multiply, in `depth` windows. */
 function packWeights(
   run: i32, below: usize, first: i32, count: i32, depth: i32, places: usize, images: usize, strip: usize,
 ): void {

@@ -95,7 +95,7 @@ export function openEnds(state: usize, delimiter: u32): void {
   v128.store(state, i8x16.splat(10), ENDS + 32);
 }
 
-/** Quick test of a cell's first byte: true if no opening quote can follow. 0xef may begin a byte order mark. */
+/** True if a cell with the first byte c is certainly unquoted. 0xef is excluded: it may begin a byte order mark. */
 @inline
 export function isUnquoted(c: u32): bool {
   return c - 35 < 0xef - 35;
@@ -183,7 +183,7 @@ export function nextCell(p: usize, delimiter: u32): usize {
   return delimiter != 32 ? p + 1 : behindBlanks(p);
 }
 
-/** Skips blanks. Trailing blanks lead to the line feed, and start no cell. */
+/** Skips blanks, tabs and carriage returns, so that trailing blanks do not start a cell. */
 function behindBlanks(p: usize): usize {
   while (load<u8>(p) == 32 || load<u8>(p) == 9 || load<u8>(p) == 13) p++;
   return p;

@@ -61,8 +61,8 @@ export function parse_csv(
     const row = x + (<usize>rows * stride << 2);
     let k = 0;
     for (let field = 0; field < columns; field++) {
-      // Nearly all fields are short numbers, which a delimiter follows directly. A blank as delimiter may be
-      // repeated, so it is not handled here.
+      // Fast path: nearly all fields are short numbers directly followed by the delimiter. It is skipped if the
+      // delimiter is a blank, because blanks may repeat.
       const next = delimiter == 32 ? 0 : field <= labelColumn ? labelColumn : columns - 1;
       const first = field, last = min(next, field + keep - k);
       for (let cell = row + (<usize>k << 2); field < last; field++, cell += 4) {

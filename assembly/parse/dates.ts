@@ -49,7 +49,7 @@ function integerAt(p: usize, n: i32): i32 {
   return value;
 }
 
-/** Number of digits of the year at p, which follows a day and a month: four or two; 0: there is no year. */
+/** Number of digits of the year at p, after a day and a month: 4 or 2. Returns 0 if there is no year. */
 function yearDigits(p: usize, end: usize): i32 {
   const n = digitsAt(p, end);
   return n == 4 || n == 2 ? n : 0;
@@ -360,7 +360,7 @@ export function partOf(days: f64, part: i32): f64 {
   if (day != day) return NaN;
   if (part == WEEKDAY_PART) return day + 3 - 7 * floor((day + 3) / 7);
   if (part == MONTH_PART) {
-    // Years that begin in March, as in yearsOf. 2,000 eras keep the days positive.
+    // Years are counted from March, as in yearsOf. Adding 2,000 eras of 400 years keeps the day number positive.
     const inEra = <u32>(<i32>day + 719468 + 2000 * 146097) % 146097;
     const y = (inEra - inEra / 1460 + inEra / 36524 - inEra / 146096) / 365;
     const month: u32 = ((5 * (inEra - (365 * y + y / 4 - y / 100)) + 2) / 153 + 2) % 12;
@@ -399,7 +399,7 @@ function usualDate(p: usize, end: usize, forms: i32, state: usize): i32 {
   return found | keepDays(state, forms, DAY_FIRST, daysOf(year, b, a) + time);
 }
 
-/** Reads 20010304, with a time of n − 8 digits, or after a T. */
+/** Reads 20010304, 20010304T123000 or 20010304123000. n: number of leading digits. */
 function compact(p: usize, n: i32, end: usize): f64 {
   const year = integerAt(p, 4);
   if (year < 1600 || year > 2399) return NaN;

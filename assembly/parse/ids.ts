@@ -7,7 +7,7 @@
 //           20 u32 address for the next text's copy; 0: texts are not copied
 //           24 u32 numbers: × i32 by entry; 0: the entry is the number
 //           28 i32 1: complete, other texts are unknown   32 i32 numbers given so far
-//           36, 40 i32 lowest and highest, where all texts are integers
+//           36, 40 i32 minimum and maximum, if all texts are integers
 //           44 … used by src/data/parse/ids.ts: capacities and the write lock
 //   entry    0 u32 text    4 i32 bytes    8 u32 hash
 //

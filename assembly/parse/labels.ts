@@ -13,7 +13,7 @@ const SLOTS: usize = 64;
 const SLOT_MASK: u32 = 8191;
 const ENTRIES: usize = 64 + 8192 * 4;
 
-/** Writes the index of the label [at, end) to `place`. Returns false if it is too long, or one label too many. */
+/** Writes the index of the label [at, end) to `place`. Returns false if it is too long or the table is full. */
 export function storeLabel(
   state: usize, table: usize, labelsMax: i32, labelBytesMax: i32, at: usize, end: usize, line: i32,
   field: i32, place: usize,

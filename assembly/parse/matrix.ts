@@ -1,9 +1,9 @@
 // Expands symmetric matrices, whose files store only one triangle.
 
 /**
- * Appends the mirrored entries of all n entries off the diagonal, with their values multiplied by `sign`. row,
- * column: × i32; x: × f32. Updates the sum, the smallest and the largest value in the state. Returns the new number
- * of entries.
+ * Goes through n entries, and appends the mirror image of each off-diagonal one, with its value multiplied by `sign`.
+ * `row` and `column` are i32 arrays; x is an f32 array. Updates the sum, the minimum and the maximum in the state.
+ * Returns the new number of entries.
  */
 export function triples_mirror(
   n: i32, sign: f32, state: usize, row: usize, column: usize, x: usize,

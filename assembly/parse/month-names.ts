@@ -6,8 +6,8 @@
 export const WEEKDAY: i32 = 13;
 
 /**
- * Pairs of u32: a name's first three letters; and its month in the low 4 bits, with bit (length + 1) set for each
- * length that the name can have. Never written.
+ * Two u32 per name. The first holds the name's first three letters. The second holds the month in its low 4 bits, and
+ * has bit (length + 1) set for each length that the name can have. Never written.
  */
 const NAMES: usize = memory.data<u32>([
   0x6a616e, 0x1a1, 0x656e65, 0x041, 0x67656e, 0x101, 0x666562, 0x302,

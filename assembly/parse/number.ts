@@ -62,7 +62,7 @@ export function readNumber(p: usize, state: usize): usize {
     d = <u32>load<u8>(++p) - 48;
   }
   let digits = <i32>(p - first), exponent = 0;
-  // d is '.' − '0' here and, below, 'e' − '0' or 'E' − '0', as unsigned numbers.
+  // d is the byte minus '0', unsigned, so −2 is '.'. The tests for 'e' and 'E' below work the same way.
   if (d == <u32>-2) {
     const point = ++p;
     d = <u32>load<u8>(p) - 48;
@@ -82,7 +82,7 @@ export function readNumber(p: usize, state: usize): usize {
     d = c - 48;
     if (d > 9) return 0;
     while (d <= 9) {
-      // Larger exponents would change nothing, as a line is too short for the digits that could compensate them.
+      // Capping the exponent is safe: no line has enough mantissa digits to offset an exponent this large.
       if (explicit < 100000000) explicit = explicit * 10 + <i32>d;
       d = <u32>load<u8>(++p) - 48;
     }

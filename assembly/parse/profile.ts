@@ -38,7 +38,7 @@ const MISSING: usize = 0, NUMBERS: usize = 4, FRACTIONS: usize = 8, CODES: usize
 const OTHERS: usize = 24, POINTS: usize = 28, COMMAS: usize = 32, EITHERS: usize = 36;
 /** Counts of dates, dates with a leading two-digit year, numbers with < or >, times, and unrecognized texts. */
 const DATES: usize = 40, SHORT_YEARS: usize = 44, LIMITS: usize = 48, TIMES: usize = 52, UNREAD: usize = 56;
-/** Counts of numbers with a different unit, of dates per form (dates.ts, 6 × i32), and of numbers with the unit. */
+/** Counts of numbers with another unit, dates per form (dates.ts, 6 × i32), and numbers with the column's unit. */
 const OTHER_UNITS: usize = 60, FORMS: usize = 64, UNIT_POINTS: usize = 88, UNIT_COMMAS: usize = 92, UNIT_EITHERS: usize = 96;
 /** The line (i32) and address (u32) of the column's first text, and its number of distinct texts in `texts`. */
 const LINE: usize = 100, PLACE: usize = 104, TEXTS: usize = 108;
@@ -171,8 +171,8 @@ function isUnit(facts: usize, state: usize): bool {
 /** Records the text [at, end) as a time, as a number with a unit or a limit, or as unrecognized. */
 function noteMeasure(facts: usize, at: usize, end: usize, often: i32, state: usize): void {
   const isWord = (<u32>load<u8>(at) | 32) - 97 <= 25 && aboutAt(at, end) == 0;
-  // Few texts that begin with a letter are measures, like CHF 70, CHF 70.- and PT1H20M. This cheap test rules out most
-  // others.
+  // Cheap prefilter: a text that begins with a letter can be a measure only if it ends in a digit or a hyphen
+  // (CHF 70, CHF 70.-), or begins with P (PT1H20M).
   const last: u32 = load<u8>(end - 1), isMeasure = !isWord || last - 48 <= 9 || last == 45 || (load<u8>(at) | 32) == 112;
   const hours = isMeasure && end - at <= 40 ? hoursOf(at, end, false) : NaN;
   if (hours == hours) {

@@ -30,8 +30,8 @@ function next(cursors: usize, user: usize): usize {
 //
 //   pairs_count of each block   pairs_starts   pairs_place of each block   pairs_mark of each range of users
 //
-// cursors: (users + 1) × i32, 0 at first; pairs_starts replaces them by the users' first entries. first: entries ×
-// i32, the number of the first entry of the same pair.
+// cursors: (users + 1) × i32, 0 at first; pairs_starts replaces them by the users' first entries.
+// first: an i32 per entry, the index of the first entry with the same user and item.
 
 export function pairs_count(block: usize, cursors: usize): void {
   const user: usize = load<u32>(block, 4), size = <usize>load<u32>(block) << 2;
@@ -73,7 +73,7 @@ export function pairs_mark(
       const place = first + (<usize>(entry - base) << 2);
       const mark = marks + (<usize>load<u32>(place) << 2);
       const before = load<u32>(mark);
-      // Marks of earlier users are at most `start`.
+      // A mark above `start` means that this user has already rated the item. Earlier users left smaller marks.
       if (before > start) {
         store<u32>(place, before - 1);
         repeated++;

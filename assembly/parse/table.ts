@@ -69,7 +69,7 @@ export function table_words(
 //    8 i32 decimal sign, or date forms, or 1 if every text is a label
 //   12 i32 indicator column for missing cells, or −1      16 i32 flags (below), except for AS_WORDS
 //   28 i32 next record of the cell + 1, or 0
-/** The recorded form only settles ambiguous texts. Unambiguous texts may have any form. */
+/** The decimal sign or date form in field 8 applies only to ambiguous texts. Other texts may have any form. */
 const RECORDED: i32 = 1;
 /** Times are read as hours: 14:30 is 14.5. */
 const TIMES: i32 = 2;
@@ -400,7 +400,7 @@ export function table_encode(
         }
         const filled = value == value;
         if (operation == AS_DATE) store<f64>(tally, value, DATE);
-        // A text that is not missing may be a class that the model does not know.
+        // Skips the row if a required cell has no value. An unknown text is kept: it may be a new class.
         if (!filled && (flags & NEEDED) != 0 && (missing || operation != AS_TEXT)) hasLabel = false;
         if (filled) {
           if (!fits(<f32>value)) return refuse(state, LARGE_NUMBER, at, line, column);

@@ -2,7 +2,7 @@
 import { small } from './cells';
 import { byteAt, digitsAt, lettersAt } from './letters';
 
-/** The number of the n digits at p. */
+/** The value of the n digits at p. */
 function integerAt(p: usize, n: i32): f64 {
   let value: f64 = 0;
   for (let i = 0; i < n; i++) value = value * 10 + <f64>(<i32>load<u8>(p + i) - 48);
@@ -47,7 +47,7 @@ function colonHours(p: usize, n: i32, end: usize, minutesFirst: bool): f64 {
     p += digits + 1;
   }
   if (second > 59 || third > 60) return NaN;
-  // Only seconds have a fraction, so 12:30.5 has no hours.
+  // Only seconds can have a fraction, so 12:30.5 means minutes and seconds.
   if (!hasThird && (minutesFirst || hasShare)) return (first * 60 + second + share) / 3600;
   const hours = first + (second * 60 + third + share) / 3600;
   while (byteAt(p, end) == 32) p++;

@@ -64,7 +64,7 @@ function internWord(table: usize, at: usize, bytes: i32, hash: u32): i32 {
   return number;
 }
 
-/** Adds an entry, or returns −1. A full table leads to an error, so its incomplete state does not matter. */
+/** Adds an entry; −1 if the table is complete or full. An overflow ends in an error, so counts are not rolled back. */
 function addEntry(table: usize, at: usize, bytes: i32, hash: u32): i32 {
   if (load<i32>(table, 48) != 0 || atomic.load<i32>(table, 8) != 0) return -1;
   const number = atomic.add<i32>(table, 1);

@@ -96,8 +96,8 @@ function entries(plan: usize, w: i32, counts: usize, masses: usize): f64 {
 }
 
 /**
- * Returns the topic at x in [0, q + rest + tail), the range of the three sums. `masses` has the running sums of word
- * w. `z` has the topics of m tokens, and token `without` does not count.
+ * Maps x in [0, q + rest + tail) to a topic; q, rest and tail are the three sums of p(z = k). `masses` has the prefix
+ * sums of word w. `z` has the topics of m tokens, and token `without` is skipped.
  */
 // @ts-ignore: decorator
 @inline
@@ -228,8 +228,8 @@ export function topics_score(
 
 /**
  * Computes θ of a document of n tokens from the sums of `topics_fold`. Writes the topics with θ_k ≥ threshold to
- * `out`, as {i32 topic, f32 θ} in no particular order, and returns their number. A topic that was never drawn has θ_k
- * = α_k / (n + Σα). `out` needs room for min(K, 1 / threshold) topics.
+ * `out`, as {i32 topic, f32 θ} in no particular order, and returns their number. A topic that was never drawn has
+ * θ_k = α_k / (n + Σα). `out` needs room for min(K, 1 / threshold) topics.
  */
 export function topics_mixture(
   plan: usize, n: i32, samples: i32, count: i32, threshold: f64, touched: usize, sums: usize,

@@ -87,12 +87,12 @@ export function topics_overlap(
 }
 
 /**
- * Counts the documents in which each of a topic's top words occurs, and those in which each pair of them occurs.
+ * Counts document frequencies for the top words of each topic: for each word, and for each pair of words.
  *
- *   places   by word, from starts[w] to starts[w + 1]: 32·topic + rank, rank < top ≤ 32
+ *   places   32·topic + rank for each top list that has word w, at [starts[w], starts[w + 1]); rank < top ≤ 32
  *   masks    topics × i32, 0 before and after      touched   room for `topics` × i32
  *   counts   topics × top² × i32: [i][j], i ≤ j, documents with words i and j; [i][i] with word i;
- *            added to atomically, so that threads share it
+ *            updated atomically, so that threads can share it
  *
  * Words from number `words` on are not in the model, and are left out.
  */

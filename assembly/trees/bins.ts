@@ -163,7 +163,7 @@ export function trees_cuts(count: i32, values: usize, zeros: i32, most: i32, cut
   for (let i = 0; i < n - 1; i++) {
     const pair = pairs + (<usize>i << 3);
     own += <f64>load<f32>(pair, 4);
-    // A bin ends when it has its share, and before a value that fills a bin alone.
+    // A bin is full when it has its share of the remaining weight, or when the next value alone would fill a bin.
     const isFull = own * bins >= rest || <f64>load<f32>(pair, 12) * bins >= rest;
     if (bins == 1 || (n > most && !isFull)) continue;
     store<f32>(cut, between(load<f32>(pair), load<f32>(pair, 8)));

@@ -1,4 +1,4 @@
-// Reads the codes of a node's rows in one column, which splits compare. A code is the bin, or for a category its rank.
+// Reads the codes of a node's rows in one column. Splits compare codes: a code is a bin, or a category's rank.
 import {
   BINS, CODES, COLUMN_BINS, COLUMN_ROWS, COLUMN_STARTS, ENTRIES, KINDS, OWN_ROWS, PLACED, PLACES, RANKS, ROWS, STARTS, TARGET_COUNT,
   USUAL, field, place,

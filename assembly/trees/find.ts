@@ -63,8 +63,8 @@ const UNKNOWN: i32 = 2;
 const ROOM: f64 = 1 - 1e-5;
 
 /**
- * H of four splits' sides as f32, from two cells in a and two in b. The lowest bit is dropped, since signed integers
- * convert faster.
+ * Extracts H as f32 from four cells, two in a and two in b. Each cell is the sum of one side of a split. The lowest bit
+ * is dropped, since signed integers convert faster.
  */
 // @ts-ignore: decorator
 @inline
@@ -73,7 +73,7 @@ function curvatures(a: v128, b: v128): v128 {
   return f32x4.mul(f32x4.convert_i32x4_s(halves), f32x4.splat(2));
 }
 
-/** The G of the same four sides as in `curvatures`. */
+/** Like `curvatures`, but extracts G. */
 // @ts-ignore: decorator
 @inline
 function slopes(a: v128, b: v128): v128 {

@@ -162,7 +162,7 @@ function closeNode(job: usize, node: usize, lo: i32, m: i32, differs: bool): voi
   store<i32>(job + WORD_COUNT, list + 1 + 2 * n);
 }
 
-/** The node has no missing values to decide their direction. They then go to the side with more rows. */
+/** Direction of missing values if the node's rows have none. They are then sent to the side with more rows. */
 const UNKNOWN: i32 = 2;
 
 /** True if the split can use the column's sparse entries: PLACES is up to date, and the column is numeric. */

@@ -77,7 +77,7 @@ function mix4(z: v128, a: v128, b: v128): v128 {
   return v128.xor(z, i32x4.shr_u(z, 15));
 }
 
-/** Writes two rows of `drawRows` from the low halves of its vectors. */
+/** Writes weight, noise and LEARNT mask of two rows to `work`, from the two lower lanes of the arguments. */
 @inline
 function drawTwo(weights: usize, learnt: v128, counts: v128, noise: v128, unit: v128, work: usize): void {
   const own = f64x2.promote_low_f32x4(v128.load64_zero(weights));
@@ -269,7 +269,7 @@ function addLosses(count: i32, weights: usize, work: usize): void {
     const lane = v128.xor(v128.load64_splat(work, LEARNT), second);
     let error = v128.load64_splat(work, ERROR);
     if (load<i64>(work, SUM) > 0) {
-      // For rows of weight 1, the sums are multiplied, and the logarithm is taken only when the product gets huge.
+      // For rows of weight 1, Σ ln SUM is computed as ln Π SUM. The logarithm is taken only when the product gets huge.
       if (load<i32>(weights) == reinterpret<i32>(<f32>1)) products = f64x2.mul(products, v128.bitselect(sum, ones, lane));
       else error = f64x2.add(error, f64x2.splat(logOf(load<f64>(work, SUM))));
       if (i64x2.bitmask(f64x2.gt(products, limit)) != 0) {
@@ -337,8 +337,8 @@ export function boost_cells(
 }
 
 /**
- * Weighted histogram of y − s over a leaf's rows. `cells` (258 u64) gets the weight below `from`, in 256 bins of width
- * `step`, and above them. The weights are the integer curvatures in the rows' cells, which add up exactly.
+ * Weighted histogram of y − s over a leaf's rows. `cells` (258 u64) has an underflow bin, 256 bins of width `step`
+ * starting at `from`, and an overflow bin. The weights are the rows' integer curvatures, which add up exactly.
  */
 export function boost_spread(
   count: i32, rows: usize, gradients: usize, directory: usize, scores: usize, base: f64, from: f64, step: f64, cells: usize,

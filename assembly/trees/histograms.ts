@@ -1,7 +1,7 @@
 // Histograms of boosted trees: the cells (gradients.ts) of a node's rows, added up by bin.
 //
-// For each column, a histogram has `size` cells, a power of two. The last one is for missing values: their bin, 255,
-// masked by size − 1, is its index.
+// For each column, a histogram has `size` cells, a power of two. The last cell is for missing values, so a cell's
+// index is bin & (size − 1), also for the missing bin 255.
 import { TO_FRONT } from '../front';
 import { MISSING } from './bins';
 
@@ -135,7 +135,7 @@ export function boost_fill(
   }
 }
 
-/** Bytes of a column's cells that can be in use, without the cell of missing values. */
+/** Size in bytes of the histogram cells for column j's bins, not counting the cell for missing values. */
 // @ts-ignore: decorator
 @inline
 export function cellBytes(kinds: usize, j: i32): usize {

@@ -82,7 +82,7 @@ function listRows(job: usize, column: i32, lo: i32, m: i32): i32 {
   return <i32>((to - list) >>> 2);
 }
 
-/** Number of cells that are read when columns are tried for several targets. */
+/** Cost of trying `columns` columns with several targets, in values read. It is 0 for a single target. */
 function rowByRow(job: usize, m: i32, columns: i32): i64 {
   return <i64>m * field(job, TARGET_COUNT) * columns;
 }

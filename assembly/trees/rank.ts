@@ -79,7 +79,7 @@ function addPairs(first: i32, m: i32, count: i32, list: usize, ideal: f64, direc
     let slope = f64x2.splat(0), curve = f64x2.splat(0);
     for (let j: usize = 0; j < bytes; j += 16) {
       const gap = f64x2.sub(gain, v128.load(gains + j)), drop = f64x2.sub(d, v128.load(discounts + j));
-      // Pairs with rows before this one were counted already. Their `drop` is negative.
+      // Pairs with higher-ranked rows are already counted. Their `drop` is negative, so the max skips them.
       const delta = f64x2.mul(f64x2.mul(f64x2.abs(gap), f64x2.max(drop, f64x2.splat(0))), inverse);
       // `ahead`: the score of the more relevant row minus the score of the other.
       const sign = v128.and(gap, f64x2.splat(-0.0)), ahead = v128.xor(f64x2.sub(s, v128.load(work + j)), sign);

@@ -43,7 +43,7 @@ const CODES: usize = 216;
 const CHOICES: usize = 220;
 const CHOICE_COUNT: usize = 224;
 const SIGNS: usize = 228;
-// Gradients of the tree, scores of all rows, rows by leaf, and work memory.
+// This tree's gradients, the scores of all rows, the row indices sorted by leaf, and scratch memory.
 const GRADIENTS: usize = 232;
 const SCORES: usize = 236;
 const ORDER: usize = 240;
@@ -89,7 +89,7 @@ const NODE_HIGH: usize = 80;
 const RANK: usize = 88;
 const SET: usize = 96;
 
-/** Gains below this share of the node's value are rounding errors. */
+/** Minimum gain of a split. Smaller gains are rounding errors. */
 const LEAST_GAIN: f64 = 1e-10;
 /** Number of rows that are added up before the budget is checked again. */
 const CHUNK: i32 = 32_768;

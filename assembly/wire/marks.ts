@@ -40,7 +40,7 @@ export function marks_set(count: i32, value: i32, rows: usize, marks: usize): vo
   }
 }
 
-/** marks[i] ← 1 for every row i < count that has a nonzero bit. A row has rowBytes bytes, a multiple of 16. */
+/** marks[i] ← 1 for every row i < count that is not all zero bits. A row has rowBytes bytes, a multiple of 16. */
 export function marks_of_rows(count: i32, rowBytes: i32, values: usize, marks: usize): void {
   for (let i = 0; i < count; i++) {
     for (let at: usize = 0; at < <usize>rowBytes; at += 16) {

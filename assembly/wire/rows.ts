@@ -14,7 +14,7 @@ function rowPlace(base: usize, rowBytes: i32, list: usize, i: i32): usize {
   return base + <usize>numberAt(list, i) * <usize>rowBytes;
 }
 
-/** out[i] ← the number of values of row i that have a nonzero bit. */
+/** out[i] ← the number of nonzero values in row i. The test is bitwise, so −0 counts as nonzero. */
 export function rows_nonzeros(
   count: i32, columns: i32, rowBytes: i32, rows: usize, base: usize, out: usize,
 ): void {
@@ -131,7 +131,7 @@ export function rows_set(
 }
 
 /**
- * Writes the columns and values of the entries of `count` rows, row after row. Entries are values with a nonzero bit.
+ * Writes the columns and values of the entries of `count` rows, row after row. An entry is a bitwise nonzero value.
  * `take` sets the rows to 0. Returns the number of entries.
  */
 export function entries_pack(

@@ -1,4 +1,4 @@
-// All models that predict a row without kernels: for the library and for pages that may have any of them.
+// All models that predict a row without kernels. Used by the library, and by pages that must open any kind of model.
 import { netModels } from './net-models.ts';
 import { openerOf, type Family } from './row-model.ts';
 import { shallowModels } from './shallow-models.ts';

@@ -30,8 +30,8 @@ export function isRecord(cell: unknown): cell is Row {
 }
 
 /**
- * The value of a column, in the row or in a record within the row; undefined if the row lacks the column. The columns
- * of a null record are null.
+ * Looks up a column in the row, or by a dotted name in its nested objects. Returns undefined if the row lacks the
+ * column, and null if the enclosing object is null.
  */
 export function valueOf(row: Row, name: string): unknown {
   if (hasCell(row, name)) return row[name];
@@ -56,7 +56,7 @@ export function cellOf(row: Row, name: string, place: string): Cell {
   throw configError(rule, cell);
 }
 
-/** The row's key for each of the model's columns. Converted models may have been trained with rewritten names. */
+/** The row's key for each of the model's columns. For a converted model, the other library may have renamed them. */
 export function namesIn(row: Row, { features, rewritten }: Schema): readonly string[] {
   const own = features.map(cellName);
   if (!rewritten || own.every((name) => name in row)) return own;

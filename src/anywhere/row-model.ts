@@ -32,7 +32,7 @@ export type RowModel<P extends Prediction | TargetsPrediction = Prediction> = {
   probabilities(row: Given): number[];
   /** Present in regression models that were trained with a prediction interval. */
   interval?(row: Given): Ranged;
-  /** For models of several targets: the model of each, with its classes and probabilities. */
+  /** Present if there are several targets: one model per target, each with its own classes and probabilities. */
   readonly targets?: Readonly<Record<string, RowModel>>;
 };
 
@@ -44,7 +44,7 @@ export const withoutClasses = () => {
 export type Family = Readonly<Record<string, (saved: SavedModel) => RowModel>>;
 
 function openTargets(saved: SavedModel, open: Family[string]): RowModel<TargetsPrediction> {
-  // Rows are read by the columns that all targets share.
+  // Each target's model keeps the common schema unchanged, so all of them encode a row in the same way.
   const all = modelsBy(saved, (schema) => schema);
   const targets = Object.fromEntries(all.map(({ name, trained }) => [name, open(trained)]));
   const said = (row: Given) => all.map(({ name }) => [name, targets[name]!.predict(row)] as const);
@@ -56,7 +56,7 @@ function openTargets(saved: SavedModel, open: Family[string]): RowModel<TargetsP
   };
 }
 
-/** @throws ERR_CONFIG for a model that is not of the family, or is a user's own program */
+/** @throws ERR_CONFIG if `family` does not list the model, or the model is a user's own program */
 export function openModel<P extends Prediction | TargetsPrediction>(
   saved: SavedModel,
   family: Family,

@@ -19,13 +19,13 @@ import {
 import { cellOf, hasCell, namesIn, type Row } from './cells.ts';
 import { openWords } from './words.ts';
 
-/** Encodes a cell into the feature vector `x`. `since`: the start date, for a feature that counts days between two. */
+/** Encodes a cell into the feature vector `x`. `since`: the start date, if the feature is a date difference. */
 type Write = (cell: Cell, x: Float32Array, since: Cell) => void;
 
 type NumericColumn = NumberColumn | CodeColumn;
 
 type Texts = {
-  /** The text of a cell as readers of files see it. */
+  /** Converts a cell to the trimmed text that a file parser would see. */
   readonly textOf: (cell: Cell) => string;
   readonly codes: ReadonlySet<string>;
 };

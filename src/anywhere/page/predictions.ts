@@ -32,7 +32,7 @@ const loose = (name: string) =>
     .toLowerCase()
     .replace(/[^\p{L}\p{N}]/gu, '');
 
-/** Returns a function that replaces the names in a line by the model's names for them; unknown names stay. */
+/** Returns a function that maps a header line to the model's column names. Unknown names are kept. */
 function namedBy(wanted: readonly string[]): (line: readonly string[]) => readonly string[] {
   const known = new Set(wanted);
   const keys = wanted.map(loose);
@@ -48,7 +48,10 @@ function namedBy(wanted: readonly string[]): (line: readonly string[]) => readon
   };
 }
 
-/** Finds the table in `lines`. Its header is the line with the most `wanted` names. @throws Error if one is missing */
+/**
+ * Finds the table in `lines`. Its header is the line with the most `wanted` names.
+ * @throws Error if the header lacks a wanted name
+ */
 export function tableIn(lines: Lines, wanted: readonly string[]): Table {
   const known = new Set(wanted);
   const heads = lines.slice(0, titlesMax).map(namedBy(wanted));
@@ -83,7 +86,7 @@ export function unknownIn({ names, rows }: Table, { features }: Schema): readonl
     .sort((a, b) => b.rows - a.rows);
 }
 
-/** Columns with dates after the last date of the training data, and this last date. */
+/** Lists the columns with dates later than the training data, each with its last training date. */
 export function lateIn(
   { names, rows }: Table,
   schema: Schema,

@@ -73,7 +73,7 @@ function summary(shown: Shown, said: readonly Said[]): string {
 
 const unknownShown = 3;
 
-/** Names the categories that the model does not know; it predicts these rows without these categories. */
+/** Message that lists the categories unknown to the model. Predictions ignore these categories. */
 function unknownText({ schema }: Shown, table: Table): string {
   const unknown = unknownIn(table, schema);
   if (unknown.length === 0) return '';
@@ -85,7 +85,7 @@ function unknownText({ schema }: Shown, table: Table): string {
   return ` The model does not know ${some.join(', ')}${more}.`;
 }
 
-/** Warns of dates after the training data: the model knows no later changes. */
+/** Warning for dates later than the training data: the model has not seen what changed since then. */
 const lateText = ({ schema }: Shown, table: Table): string =>
   lateIn(table, schema)
     .map(({ column, last }) => {
