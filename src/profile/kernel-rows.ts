@@ -11,13 +11,13 @@ export type KernelRow = {
   readonly own: boolean;
   readonly calls: number;
   readonly seconds: number;
-  /** Share of the time in which threads were busy. */
+  /** The kernel's share of the threads' busy time. */
   readonly share: number;
   /** Undefined if the cost of the kernel's calls is unknown. */
   readonly cost?: Work & {
     readonly gigabytesPerSecond: number;
     readonly gigaoperationsPerSecond: number;
-    /** The nearest limit; a kernel whose data is in caches may exceed the limit of memory. */
+    /** The machine limit that the kernel is closest to. With its data in caches, a kernel may exceed a memory limit. */
     readonly limit: Limit;
   };
 };

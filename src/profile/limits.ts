@@ -34,7 +34,7 @@ function keep(place: string, known: Known): void {
     writeFileSync(own, JSON.stringify(known));
     renameSync(own, place);
   } catch {
-    // Without a saved file, the next run measures again.
+    // A failed write is harmless: the next run measures again.
   }
 }
 

@@ -17,7 +17,7 @@ type Probe = keyof Rates;
 type Span = { readonly began: number; readonly ended: number; readonly amount: number };
 /** Measurements of a thread: a span for each round of each probe. */
 type Runs = ReadonlyMap<Probe, readonly Span[]>;
-/** Measurements of one thread; `alone` while the others waited. */
+/** Measurements of one thread: `alone` while the other threads waited, `together` while all ran. */
 export type Spans = { readonly alone: Runs | undefined; readonly together: Runs };
 
 /** Does the work, and returns its amount. */
@@ -26,7 +26,7 @@ type Run = () => number;
 const rounds = 3;
 const pageBytes = 65536;
 const stepBytes = 128;
-/** Larger than the caches, but no more: the OS takes longer to provide the memory than all probes take to run. */
+/** Probe memory: minimum, and per thread. It only just exceeds the caches, as allocating takes longer than probing. */
 const [bytesMin, bytesEach] = [64 * 2 ** 20, 16 * 2 ** 20];
 const chainedLoads = 5_000;
 

@@ -5,7 +5,7 @@ import { hasPackageFile, readPackageFile } from '../base/package-files.ts';
 type Exports = Readonly<Record<string, (...numbers: number[]) => number>>;
 
 export const lineBytes = 64;
-/** Amount of work in a call of a few milliseconds. */
+/** Work per probe call, chosen so that a call takes a few milliseconds. */
 const multiplyAdds = 100_000;
 const operationsEach = 96;
 const randomLoads = 100_000;

@@ -48,8 +48,8 @@ const vectorBytes = 16;
 const nearBytes = 8192;
 
 /**
- * Nanoseconds of each call, and the rates of the machine for `bytes` bytes of data, a power of 2, which may be in a
- * cache. Calls and probes are timed alternately, so that background load affects both alike.
+ * Measures each call's time in ns, and the machine's rates on `bytes` bytes of data (a power of 2). The data may fit
+ * into a cache. Calls and probes are timed alternately, so that background load affects both alike.
  */
 export function timesAndRates(
   lab: Lab,

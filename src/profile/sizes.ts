@@ -1,4 +1,4 @@
-/** Data sizes that kernels are timed on: they fit into the L1, L2 and shared L3 cache, and into main memory only. */
+/** Data sizes that kernels are timed on, one for each of L1 cache, L2 cache, shared L3 cache and main memory. */
 export const dataSizes = [16 * 2 ** 10, 256 * 2 ** 10, 4 * 2 ** 20, 64 * 2 ** 20] as const;
 
 /** Picks the measurement at the L2 size, or the first if there is only one. */

@@ -1,4 +1,5 @@
-// Time of threads by cause: a column for workers, scheduler and so on, whose rows add up to their whole time. Pure.
+// A table of where threads spent their time: a column per kind of thread (workers, scheduler, …) and a row per cause.
+// Each column adds up to the total time of its threads. Pure.
 import { causeNames, type Cause, type ThreadRole } from '../runtime/meter/thread-profile.ts';
 import { roles, type RankProfile } from './lanes.ts';
 

@@ -48,7 +48,7 @@ export type HostStatus = {
   /** The running program: a model may run several, each from clock 0 on. */
   readonly program: string;
   readonly workers: readonly WorkerStatus[];
-  /** Present on the host that schedules a scheduled program. */
+  /** The scheduler's activity. Set only for scheduled programs, on the scheduler's host. */
   readonly scheduler?: WorkerStatus;
   /** Finished clocks of every host, by rank, as far as this one knows. */
   readonly hostClocks: readonly number[];

@@ -284,7 +284,7 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
   readonly scorer?: AnyProgram;
   /** The program that reads the files of this one. */
   readonly reader?: AnyProgram;
-  /** Length of a data-parallel run in clocks (programs without `schedule`); default: a clock a pass, with `passes`. */
+  /** Length of a data-parallel run (no `schedule`) in clocks. Default, if `passes` is declared: one clock per pass. */
   clocks?(setup: Setup<Options>): number;
   /**
    * Clocks per pass; each visits a slice of the rows (`ctx.rows`). A data-parallel run that is asked to end early
@@ -329,7 +329,7 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
 // oxlint-disable-next-line typescript/no-explicit-any -- contravariant in all five
 export type AnyProgram = Program<any, any, any, any, any>;
 
-/** Types a program; at run time it is the program itself. */
+/** Returns the program unchanged; it only serves type inference. */
 export function defineProgram<O, W, S, R = unknown, P = unknown>(
   program: Program<O, W, S, R, P>,
 ): Program<O, W, S, R, P> {

@@ -39,7 +39,7 @@ type SumOf<Options> = (
   ctx: PushContext<Options, undefined>,
 ) => ArrayLike<number>;
 
-/** A question to all partitions, and the answer of each partition of a worker. */
+/** A request for sums, sent to all partitions. A worker replies with `Answers`, one for each of its partitions. */
 type Question = { readonly kind: string; readonly about: unknown };
 type Answers = readonly ArrayLike<number>[];
 

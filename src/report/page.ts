@@ -16,7 +16,7 @@ type Facts = {
   /** Processor, cores, system and Node.js. */
   readonly machine: string;
   readonly seconds: number;
-  /** Number of finished runs, and of all. */
+  /** Number of finished runs, out of `runs`. */
   readonly done: number;
   readonly runs: number;
 };

@@ -54,7 +54,7 @@ function draw(figure: Figure, results: Results): Shown {
 /** Makes all figures; a figure whose runs failed or were stopped has the reason instead. */
 export async function makeReport(options: ReportOptions): Promise<{
   readonly shown: readonly Shown[];
-  /** Number of finished runs, and of all. */
+  /** Number of finished runs, out of `runs`. */
   readonly done: number;
   readonly runs: number;
 }> {

@@ -12,7 +12,7 @@ export type Run = {
   readonly cost: number;
   /** Set if the time of the run is measured: then nothing else runs, except a busy program if asked for. */
   readonly timed?: 'alone' | 'beside a busy program';
-  /** After these passes a host process is killed. Lines then have `sinceStart`, in seconds. */
+  /** A host process is killed after each of these passes. If set, output lines get a time `sinceStart`, in seconds. */
   readonly kills?: readonly number[];
 };
 
@@ -24,7 +24,7 @@ export const keyOf = ({ args, timed, kills }: Run) =>
 
 /** Results of a figure's runs. */
 export type Results = {
-  /** @throws the reason why a run has none */
+  /** The output lines of a run. @throws the reason if the run has no result */
   of(run: Run): readonly Line[];
   /** Limits of one thread and of all threads on this machine, measured repeatedly beside the timed runs. */
   readonly machine: readonly MachineLimits[];

@@ -14,7 +14,7 @@ export type OptimizerOptions = {
   readonly momentum: number;
   readonly lambda: number;
   readonly schedule: (typeof schedules)[number];
-  /** Share of all steps in which the rate rises. */
+  /** Share of all steps used for learning-rate warm-up. */
   readonly warmUp: number;
 };
 
@@ -27,7 +27,7 @@ export function reducerOf({ optimizer, learningRate }: OptimizerOptions): TableS
 
 export type Steps = {
   readonly steps: number;
-  /** The steps in which the rate falls to 0 early, once passes bring no improvement. */
+  /** Range of steps in which the learning rate decays to 0 early, once passes stop improving the model. */
   readonly falling?: { readonly from: number; readonly count: number } | undefined;
 };
 
@@ -60,7 +60,7 @@ type Ask = Rows & {
   /** Addresses of row 0 of the weights, and of row 0 of their optimizer state. */
   readonly weights: number;
   readonly state: number;
-  /** Address of the gradients, which the changes overwrite. */
+  /** Address of the gradients. The step overwrites them with the weight changes. */
   readonly changes: number;
   /** Weight of the L2 penalty. */
   readonly decay: number;

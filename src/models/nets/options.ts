@@ -173,11 +173,11 @@ const heldRows = 1000;
 export const heldShare = ({ rows }: Samples, { heldOut, patience }: Values): number =>
   patience === 0 ? 0 : (heldOut ?? (rows >= heldRows ? 0.1 : 0));
 
-/** Share of the rows that the first of two trainings holds out. */
+/** Share of the rows held out in the trial run that finds the number of passes. */
 export const rehearsedShare = 0.2;
 const rehearsedLeast = 50;
 
-/** True if a first training has to find the number of passes, since there are too few rows to hold some out. */
+/** True if a trial run must find the number of passes: with few rows, the final training holds none out. */
 export function needsRehearsal({
   data,
   options: { heldOut, validation, patience, task },

@@ -1,5 +1,5 @@
-// The loss of the evaluated rows in each pass: a table to which all crews add. Sums are of integers, so they are the
-// same in any order. A loss of 1 is 2²⁰ units, and a row has { units div 2²⁰, units mod 2²⁰, rows }.
+// A table with the evaluation loss of each pass; all crews add to it. Losses are fixed-point integers (1 = 2²⁰ units),
+// so sums are the same in any order. Each pass has a table row: { units div 2²⁰, units mod 2²⁰, evaluated rows }.
 import type { TableSpec } from '../../program/program.ts';
 
 export const lossTable = 'scores';

@@ -36,7 +36,7 @@ export type Tools = {
   readonly gradients: readonly number[];
 };
 
-/** Functions that allocate memory: cleared, or filled with numbers. */
+/** Allocators: `room` returns zeroed memory, `numbers` a copy of the given values. */
 export type Taking = {
   room(bytes: number): number;
   numbers(values: Int32Array): number;

@@ -42,7 +42,7 @@ type ScoreOptions = {
   readonly isJudged: boolean;
 };
 
-/** Bytes of a row's scores, with one extra cell after them, and bytes of its code. */
+/** Bytes per row: of the scores (with one extra cell at the end), and of an autoencoder's code. */
 const scoreBytes = ({ net }: ScoreOptions) => (net.layers.at(-1)!.units + 1) * 4;
 const codeBytes = ({ net, code }: ScoreOptions) => (net.layers[code]?.units ?? 0) * 4;
 

@@ -1,5 +1,5 @@
-// Decodes rows from their codes, with the layers after the code of an autoencoder as a network of their own. Its
-// outputs are scaled columns; the last layer is changed to return them in the units of the data.
+// Decodes rows from their codes by running an autoencoder's decoder as a separate network. The decoder outputs
+// scaled columns, so its last layer is changed to return them in the units of the data.
 import { SystemError } from '../../base/errors.ts';
 import type { Samples } from '../../data/dataset.ts';
 import { tensorAt } from '../contract/begin.ts';
@@ -8,7 +8,7 @@ import type { CodePredictions } from '../contract/predictions.ts';
 import { outputsOf } from './predict.ts';
 import { codeLayer, type NetFacts } from './stored.ts';
 
-/** The last layer with changed weights: it returns x = z / s + m instead of z. */
+/** A copy of the last layer that undoes the column scaling: it returns x = z / s + m instead of z. */
 function unscaled({ host: { arena } }: Session, trained: TrainedModel, layer: Layer): Layer {
   const { f32 } = arena;
   const [means, scales] = [tensorAt(trained, 'means') / 4, tensorAt(trained, 'scales') / 4];

@@ -40,7 +40,7 @@ export function rowsAtOnce(net: Net, count: number): number {
   return Math.min(count, Math.max(1, Math.floor(atOnceBytes / widest)));
 }
 
-/** Rows per group: the rows that batch normalization takes together, or without it the rows of a tile. */
+/** Rows per group. With batch normalization a group is normalized together; without it a group is one tile. */
 const groupRows = { normed: 32, plain: 4 } as const;
 
 const groupSize = ({ layers }: Net): number =>
@@ -50,7 +50,7 @@ const groupSize = ({ layers }: Net): number =>
 export const groupsOf = (net: Net, rows: number): number =>
   Math.max(1, Math.round(rows / groupSize(net)));
 
-/** Most rows that pass through a network at once in a batch of up to `most` rows: always whole groups. */
+/** Maximum rows per piece, for batches of up to `most` rows. A piece is whole groups that are computed at once. */
 export function pieceRows(net: Net, most: number): number {
   return Math.min(most, Math.max(1.5 * groupSize(net), rowsAtOnce(net, most)));
 }
@@ -61,7 +61,7 @@ export type Part = {
   readonly rooms: Rooms;
   readonly first: number;
   readonly count: number;
-  /** First rows of the groups, and the end; undefined for evaluated rows, which are normalized by running moments. */
+  /** Each group's first row, then the end of the last. Undefined in evaluation, which normalizes by running moments. */
   readonly groups: readonly number[] | undefined;
   /** Index of the first group. */
   readonly group: number;

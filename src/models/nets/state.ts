@@ -97,7 +97,7 @@ export function passClocks(asked: Asked): number {
 const panelsBytes = ({ layers }: Net): number =>
   layers.reduce((sum, layer) => sum + panelsOf(layer)[0] + panelsOf(layer)[1], 0);
 
-/** Bytes of the directories of all crews: for all rows, or for the windows on a file. */
+/** Bytes of all crews' row directories. They list all rows, or one window per crew if the rows are in a file. */
 function orderBytes({ data, options, partitions }: Setup<NetOptions>): number {
   const samples = data as Samples;
   if (samples.spill === undefined) return rowsHere(samples) * 16;
@@ -264,7 +264,7 @@ export function weightsIn({ ctx }: Working): Weights {
   };
 }
 
-/** Packs weights for products: the member's rows if all threads share them, otherwise all rows. */
+/** Packs weights for matrix products: only this member's rows if threads share the packed copy, otherwise all rows. */
 export function pack(working: Working): void {
   const { ctx, crew } = working;
   const { net, inPlace } = ctx.options;
@@ -297,7 +297,7 @@ export function costsAt({ ctx }: Working, directory: number): number {
   return hasWeights(ctx.data) ? ctx.buffer('costs') + directory - ctx.buffer('order') : 0;
 }
 
-/** Rows of the crew's directory that evaluate passes: the held-out rows, or all rows if none are held out. */
+/** Range of the crew's directory on which each pass is evaluated: the held-out rows, or all if none are held out. */
 export function judgedRange(working: Working): { readonly from: number; readonly count: number } {
   const { ctx, crew } = working;
   const training = ctx.arena.i32[working.training]!;
@@ -322,7 +322,7 @@ export function batchOf(working: Working, step: number): Batch {
 export const seedOf = ({ ctx, crew }: Working): number =>
   createPrng(ctx.seed, Math.imul(ctx.clock, 1009) + crew.index + 1).uint32() | 0;
 
-/** Writes the scaled columns of a part; for sparse rows returns how kernels read them instead. */
+/** Writes a part's scaled input columns. Sparse rows are not copied: their kernel arguments are returned instead. */
 export function placeRows(
   ctx: Working['ctx'],
   part: Part,

@@ -22,7 +22,7 @@ import { packRows } from './weights.ts';
 
 type Change = (l: number, rows: Rows, gradient: (to: number) => void) => void;
 
-/** Rows of the batch, whichever thread has computed them. */
+/** A range of the batch's rows as a `Part`. It may include rows that other threads computed. */
 function wholeOf(working: Working, first: number, count: number): Part {
   const { rooms } = working.ctx.state;
   return { at: working.rooms, rooms, first, count, groups: undefined, group: 0, seed: 0 };
@@ -41,7 +41,7 @@ function openChange(working: Working, t: number): Change {
     let changes = state.changes[l]!;
     if (!inPlace) changes = list ? table.incRows(list, count) : table.incRange(first, count);
     gradient(changes);
-    // An object literal with all fields: V8 takes several times as long to spread another object.
+    // Fields are listed one by one because object spread is several times slower in V8.
     const bad = stepped({
       first,
       count,

@@ -16,7 +16,7 @@ export function bringWindow(working: Working, pass: number, window: number): voi
   take(rowsOf(seedOfPass(working, pass), window), working.order, working.crew);
 }
 
-/** Writes the weights of rows, one after the other, as records (assembly/nets/losses.ts). */
+/** Copies the row weights in `ranges` to consecutive 16-byte records at `costs` (assembly/nets/losses.ts). */
 function bringCosts({ ctx }: Working, ranges: readonly Range[], costs: number): void {
   let to = costs;
   for (const { first, last } of ranges) {

@@ -123,7 +123,7 @@ function scoreTrees(graph: Graph, rows: string, facts: Facts & TreesFacts, find:
   return { scores: sums, probabilities: node('Div', [chances, all]) };
 }
 
-/** Writes the predicted class: the class with the largest score, or the class that the operating point decides. */
+/** Writes the predicted class: the argmax of the scores, or by the operating point's threshold if there is one. */
 function writeLabel(
   { node, constant, sizes }: Graph,
   { classes, operatingPoint: point }: Facts,
@@ -188,7 +188,7 @@ function writeClusters(graph: Graph, { rows, names }: Columns, { features }: Fac
 
 const ensembles = ['random-forest', 'boosting'];
 
-/** Models that can be written as ONNX, besides networks and linear models. Only linear models have an intercept. */
+/** Models that can be written as ONNX, besides networks and linear models (recognised by their intercept). */
 const convertible: readonly string[] = [...ensembles, 'kmeans'];
 
 /** @throws ERR_CONFIG for a model whose columns ONNX cannot describe */

@@ -1,5 +1,5 @@
-// Makes a complete model of a program that has its own clocks or schedule. It declares labels, options and predictions
-// as short-form programs do (define.ts).
+// Turns a program with its own clocks or schedule into a complete model. The program declares labels, options and
+// predictions as short-form programs do (define.ts).
 import type { Labelling } from '../../data/dataset.ts';
 import type { DocumentRow } from '../../data/rows/documents.ts';
 import type { RatingRow } from '../../data/rows/ratings.ts';

@@ -11,7 +11,7 @@ const narrow = 64;
 
 const rowBytes = (columns: number) => align(columns * 4, 16) + 16;
 
-/** Bytes for the increments of every row of the tables, and of some columns of wide tables. */
+/** Size of the delta log: one increment per dense table row, plus 1 MiB for partial rows; at most 64 MiB. */
 export function deltaBytesOf(tables: readonly TableSpec[]): number {
   const dense = tables.filter(({ layout = 'dense' }) => layout === 'dense');
   const once = dense.reduce((sum, { rows, columns }) => sum + rows * rowBytes(columns), 0);
@@ -41,7 +41,7 @@ export function openIncrements(
       return place;
     };
     const inc: View['inc'] = (row, delta) => {
-      // The plain view throws the error for a wrong increment.
+      // An invalid increment goes to the underlying view, which throws the error.
       if (delta.length !== view.columns || !areFinite(delta)) return view.inc(row, delta);
       const place = changesOf(row);
       for (let j = 0; j < delta.length; j++) words[place + j]! += delta[j]!;

@@ -64,7 +64,7 @@ function noNumber(row: number, found: unknown): SystemError {
   return new SystemError('ERR_PROGRAM', `${rule}, got ${String(found)} for row ${row}`);
 }
 
-/** Cells of the sums that each partition has in `sums`. */
+/** Index of each sum within a partition's part of `sums`. */
 export const scoreSum = { errors: 0, labels: 1, squares: 2, right: 3, known: 4 } as const;
 
 export function scorerOf(score: Score): Program<ScorerOptions, PartitionWork, TrainedTables> {

@@ -11,7 +11,7 @@ import type { PushContext, TableSpec } from '../../program/program.ts';
 export type Sums = Readonly<Record<string, number>>;
 
 const most = 16;
-/** Words of one pass in a row: number of the pass from 1 on, a hash of the names, and the bits of the sums. */
+/** 32-bit words per pass in a table row: the pass number (from 1), a hash of the names, and the f64 sums' bits. */
 const width = 2 + 2 * most;
 const nameCharacters = 512;
 

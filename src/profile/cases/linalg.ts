@@ -22,7 +22,7 @@ const wide = (lab: Lab, n: number) => ({ n, a, x: lab.doubles(n), y: lab.doubles
 /** Arguments for additions: x is zeros, y is random. */
 const sum = (lab: Lab, n: number) => ({ n, x: lab.room(4 * n), y: lab.floats(n) });
 
-/** A symmetric positive definite matrix of n × n f64: ones, and n more on the diagonal. */
+/** A symmetric positive definite n × n matrix of f64: all ones, plus n · I. */
 function definite(lab: Lab, n: number): number {
   const A = lab.doubles(n * n, () => 1);
   return lab.addDiagonal(A, n, n);

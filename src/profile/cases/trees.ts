@@ -9,7 +9,7 @@ const [d, bins] = [16, 64];
 const [depth, classes, tries] = [8, 2, 4];
 /** Bytes of a histogram's column: 256 cells. */
 const columnBytes = 8 * 256;
-/** The bits of 1 as an f32. */
+/** The bit pattern of the f32 value 1.0. */
 const one = 0x3f800000;
 
 /** A job whose root node holds a bootstrap sample of the rows: assembly/trees/job.ts has the fields. */

@@ -74,7 +74,7 @@ export function cpuProfileOf(all: Lanes): object {
       us += before;
     }
   }
-  // A sample lasts until the next one.
+  // A sample lasts until the next one, so an extra sample is needed to end the last.
   samples.push(root.id);
   timeDeltas.push(before);
   return { nodes, startTime: 0, endTime: us, samples, timeDeltas };

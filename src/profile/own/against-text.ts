@@ -9,7 +9,7 @@ import { kernelTitle } from './report.ts';
 const percent = (share: number): string =>
   `${share < 0 ? '−' : '+'}${Math.abs(100 * share).toFixed(1)} %`;
 
-/** `60.5 ± 0.4`: the median, and the larger distance to an end of its range. */
+/** `60.5 ± 0.4`: the median, and its distance to the farther end of its confidence interval. */
 function spreadText({ median, low, high }: Spread, size: number): string {
   const off = Math.max(high - median, median - low) / size;
   return `${digits(median / size)} ± ${Number(Math.max(off, 0.01).toPrecision(1))}`;

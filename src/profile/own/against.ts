@@ -88,7 +88,7 @@ function signaturesIn(compiled: Compiled): ReadonlyMap<string, string> {
   return new Map(declared.map(({ name, parameters }) => [name, JSON.stringify(parameters)]));
 }
 
-/** Each run is a process of its own. */
+/** Times `wanted` runs, each in its own process. */
 async function timeRuns(task: PairTask, wanted: number): Promise<readonly PairRun[]> {
   const runs: PairRun[] = [];
   while (runs.length < wanted) runs.push(...(await inProfiler(task, limits.kernelTimesMs)));

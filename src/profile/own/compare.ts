@@ -16,7 +16,7 @@ export type Comparison =
   | { readonly same: true; readonly difference: number }
   | {
       readonly same: false;
-      /** Where they differ: `the result`, or an element of an array. */
+      /** Where the two outcomes differ: `the result`, or an element of an array. */
       readonly what: string;
       readonly got: number;
       readonly want: number;

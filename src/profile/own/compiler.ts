@@ -11,7 +11,7 @@ import { projectFile } from '../../base/project-file.ts';
 import { adoptKernels } from '../../supervisor/user-kernels.ts';
 import { lineMapOf } from '../../wasm/line-map.ts';
 
-/** The compiler of the project that contains a folder. @throws ERR_CONFIG without one */
+/** Finds the AssemblyScript compiler of the project that contains `folder`. @throws ERR_CONFIG if it is missing */
 export function findCompiler(folder: string): string {
   const asc = projectFile(folder, 'assemblyscript/bin/asc.js');
   if (asc !== undefined) return asc;
@@ -39,7 +39,7 @@ type Asc = {
 export type Compiled = {
   readonly bytes: Uint8Array;
   readonly map: SourceMapPayload;
-  /** Paths of its source files. */
+  /** Paths of the module's source files. */
   readonly sources: readonly string[];
 };
 

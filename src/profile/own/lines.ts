@@ -81,7 +81,7 @@ function within(sites: readonly Site[], counts: readonly number[]) {
 /** Three standard errors (99.7 % confidence) of a share that is estimated from `samples` samples. */
 const errorOf = (share: number, samples: number) => 3 * Math.sqrt((share * (1 - share)) / samples);
 
-/** Shares of all sites; `loops`: the number of each site's loop. Pure. */
+/** Each site's share of the kernel's time. `loops`: each site's loop number. Pure. */
 export function sharesOf(
   sites: readonly Site[],
   loops: readonly number[],

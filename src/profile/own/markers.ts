@@ -17,7 +17,7 @@ import type { Placed, Step } from '../../wasm/sites.ts';
 const isWork = (name: string, takes: readonly string[] | undefined) =>
   (takes !== undefined && !name.endsWith('.const')) || name === 'call';
 
-/** A floating-point local as an integer. */
+/** Instructions that turn the bits of an f32, f64 or v128 value into an i32. */
 const asInteger: Readonly<Partial<Record<Letter, readonly number[]>>> = {
   f: [0xbc], // i32.reinterpret_f32
   F: [0xbd, 0xa7], // i64.reinterpret_f64, i32.wrap_i64
@@ -102,12 +102,12 @@ export function withMarkers(module: Module, { steps }: Placed, cell: number): Ui
   });
 }
 
-/** Number that stands for code outside of loops; the numbers of loops follow in their order. */
+/** Loop number of code outside all loops. Loops are numbered from 1, in order. */
 const outside = 0;
 const loopNumbers = ({ around }: Placed): ReadonlyMap<number | undefined, number> =>
   new Map([[undefined, outside], ...[...around.keys()].map((loop, i) => [loop, i + 1] as const)]);
 
-/** Marks where loops begin and end, and nothing inside of innermost ones: these run as fast as without marks. */
+/** Adds marks where loops begin and end. Innermost loops get no marks inside, so they run at full speed. */
 function loopMarkedBody(
   { locals, type }: Body,
   steps: readonly Step[],

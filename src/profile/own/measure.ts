@@ -23,7 +23,7 @@ export type OwnTask = {
   readonly kind: 'own';
   readonly kernel: OwnKernel;
   readonly compiled: { readonly bytes: Uint8Array; readonly map: SourceMapPayload };
-  /** The kernel that its results are compared with: a plain form, or an earlier version. */
+  /** The reference kernel for checking results: a plain form, or an earlier version. */
   readonly reference?: { readonly bytes: Uint8Array; readonly name: string };
 };
 
@@ -154,7 +154,7 @@ export function profileOwn(
   const [chains, rounds] = [chainsIn(bench), roundsOf(facts, bench.placed)];
   const inner = innerWorkOf(facts.accesses, chains, rounds);
   const measured = { traced, inner, reference: plain };
-  /** A kernel that reads outside its arrays may fail at any time: with more data, or with other contents there. */
+  /** Runs `measure` and explains a trap. Known out-of-bounds accesses get the blame: they may trap in any call. */
   const told = <T>(bytes: number, measure: () => T): T => {
     if (facts.outside === undefined) return explained(bench, bytes, measure);
     try {

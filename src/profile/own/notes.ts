@@ -30,7 +30,7 @@ export type OwnKernel = { readonly name: string; readonly args: readonly Argumen
 
 export type Parameter = {
   readonly name: string;
-  /** As in AssemblyScript; `word`: 32 bits, a number or an address. */
+  /** An AssemblyScript type name, or `word` for a 32-bit value that may be a number or an address. */
   readonly type: string;
   /** For a pointer, its element type, if known. */
   readonly element?: Element;

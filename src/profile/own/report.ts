@@ -34,7 +34,7 @@ function hotLoops({ sites, accesses, chains, rounds }: OwnProfile): HotLoop[] {
   });
 }
 
-/** Hints for a kernel, from the measurements of its loops, sorted by line, hottest first. */
+/** Hints for a kernel, from the measurements of its loops. Hints on the hottest lines come first. */
 function hintsOf({ profile }: Shown): readonly Hint[] {
   const { limit } = inSecondCache(profile.sizes);
   const hints = hintsFor({ loops: hotLoops(profile), limit });

@@ -18,7 +18,7 @@ async function git(folder: string, ...args: readonly string[]): Promise<string |
   }
 }
 
-/** Reads the sources beside `file` from a commit, installed packages from disk. @throws ERR_CONFIG */
+/** Returns a reader that takes `file`'s sources from a commit, and installed packages from disk. @throws ERR_CONFIG */
 export async function sourcesAt(revision: string, file: string): Promise<ReadSource> {
   const top = dirname(resolve(file));
   const name = ['--verify', '--quiet', '--end-of-options', `${revision}^{commit}`];

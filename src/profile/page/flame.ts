@@ -50,7 +50,7 @@ export type FlameOptions = {
   readonly said: HTMLElement;
 };
 
-/** Larger letters for larger root fonts. */
+/** Font size in pixels. It scales with the root font size. */
 const letterPixels = 0.75 * parseFloat(getComputedStyle(document.documentElement).fontSize);
 const rowPixels = Math.round(1.6 * letterPixels);
 const font = `${letterPixels}px system-ui, -apple-system, 'Segoe UI', Roboto, sans-serif`;
@@ -151,7 +151,7 @@ export class Flame {
         context.lineWidth = 2;
         context.strokeRect(left + 1, y + 1, Math.max(right - left - 3, 1), rowPixels - 3);
       }
-      // Skips invisible boxes up to the first that reaches beyond this pixel.
+      // After a box narrower than half a pixel, skip to the first box that ends beyond the current half pixel.
       const beyond = axis.from + Math.floor(right * 2 + 1) / 2 / scale;
       i = right - left < 0.5 ? Math.max(i + 1, firstAbove(level.to, beyond)) : i + 1;
     }

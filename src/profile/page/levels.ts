@@ -66,7 +66,7 @@ export function totalsOf(
   return totals;
 }
 
-/** A graph of all `lanes`: equal stacks are one box, the largest first. */
+/** One flame graph of all lanes. Equal stacks merge into one box; siblings are sorted by time, largest first. */
 export function merged({ parents }: Lanes, totals: readonly number[]): readonly Level[] {
   const children = parents.map((): number[] => []);
   for (let node = 1; node < parents.length; node++) {

@@ -10,7 +10,7 @@ export type Leaf = ReadonlyMap<number, number>;
 
 export type Branch = {
   readonly column: number;
-  /** The condition is true for numbers up to `most`, or only for `only`. */
+  /** The node's condition: x ≤ `most`, or x = `only`. */
   readonly most?: number;
   readonly only?: number;
   /** Next node if the condition is true, and if it is false. */

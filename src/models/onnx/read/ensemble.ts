@@ -8,7 +8,7 @@ export const isLeaf = (node: Leaf | Branch): node is Leaf => node instanceof Map
 
 type Comparison = (value: number) => Pick<Branch, 'most' | 'only'> & { readonly swapped?: true };
 
-/** ONNX's comparisons, expressed by `most` or `only`; `swapped`: with exchanged children. */
+/** Maps ONNX's comparisons to x ≤ `most` or x = `only`. `swapped` negates the test by swapping the children. */
 const comparisons: Readonly<Record<string, Comparison>> = {
   BRANCH_LEQ: (value) => ({ most: value }),
   BRANCH_LT: (value) => ({ most: neighbour(value, -1) }),

@@ -41,7 +41,7 @@ const cast: Read = ([value], operation) => {
   return same([value], operation);
 };
 
-/** For operators that work along columns by default. Along rows (axis 0) they would mix rows, and are refused. */
+/** Wraps an operator whose default axis is the columns. Refuses an explicit axis 0, which would mix rows. */
 const byColumns =
   (read: Read): Read =>
   (inputs, operation) =>
@@ -49,7 +49,7 @@ const byColumns =
       ? refuseOperator(operation, 'works across rows (axis 0)')
       : read(inputs, operation);
 
-/** For operators that work along rows (axis 0) by default, which is refused. */
+/** Wraps an operator whose default axis is 0 (across rows). Refuses it unless it names another axis. */
 const toldColumns =
   (read: Read): Read =>
   (inputs, operation) =>

@@ -137,7 +137,7 @@ export function planColumns(
   };
 }
 
-/** Facts about columns that all models of samples have. */
+/** The column facts that every model trained on samples stores. */
 export const columnFacts = (schema: Schema) => {
   const names = columnNames(schema);
   const columns = schema.named ? names : [];

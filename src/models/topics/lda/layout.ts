@@ -34,7 +34,7 @@ export type LdaOptions = {
   readonly evaluateInterval: number;
   /** Number of passes between two updates of α and β; 0: they are constant. */
   readonly optimizeInterval: number;
-  /** W: a pass samples the windows one after the other. */
+  /** W, the number of windows. A pass samples them one after the other. */
   readonly windows: number;
   readonly sampler: SamplerName;
   /** Counts of a warm-start model, which guide the topics that the first pass draws. */
@@ -84,7 +84,7 @@ export function ldaShape({
   return shape;
 }
 
-/** Fields of a part's line, as i32. */
+/** Indices of the i32 fields in a part's line, the record that describes its current window. */
 export const line = {
   places: 0,
   topics: 1,
@@ -97,7 +97,7 @@ export const line = {
 } as const;
 export const lineBytes = 32;
 
-/** f64 sums over a part, and over the block of the same number. */
+/** Indices of a part's f64 sums: over its documents, and over the word block with the same index. */
 export const sum = { documents: 0, documentEntries: 1, words: 2, wordEntries: 3 } as const;
 export const sumCells = 4;
 
@@ -119,7 +119,7 @@ export type LdaState = {
 export type LdaContext = PushContext<LdaOptions, LdaState>;
 type Buffers = Pick<Context<unknown>, 'arena' | 'buffer'>;
 
-/** Unsigned, since addresses may be above 2 GiB. */
+/** A view of a part's line. It is unsigned, since addresses may be above 2 GiB. */
 export const lineOf = ({ arena, buffer }: Buffers, part: number): Uint32Array =>
   new Uint32Array(arena.memory.buffer, buffer('lines') + part * lineBytes, lineBytes / 4);
 
@@ -133,7 +133,7 @@ export function windowLine(ctx: Buffers & Pick<Setup<LdaOptions>, 'options'>, pa
 export const sumsAt = ({ buffer }: Pick<Buffers, 'buffer'>, part: number) =>
   buffer('sums') + part * sumCells * 8;
 
-/** Adds up a cell of the parts before `part`, in their order. */
+/** Adds up entry `cell` of `sums` over parts 0 … `part` − 1, in that order. */
 export function sumBefore(ctx: Buffers, part: number, cell: number): number {
   let all = 0;
   for (let p = 0; p < part; p++) all += ctx.arena.f64[sumsAt(ctx, p) / 8 + cell] ?? 0;
@@ -172,7 +172,7 @@ export function ldaBuffers(setup: Setup<LdaOptions>): readonly BufferSpec[] {
     ...(from && {
       lentRows: words * 4,
       lentLengths: words * 4,
-      // Words have at most as many topics as tokens; the total is known after counting.
+      // An upper bound, as a word has no more topics than tokens. The exact total is known only after counting.
       lentEntries: (Math.min(tokens, words * topics) + from.entries) * 8,
     }),
     totals: topics * 4,
@@ -192,7 +192,7 @@ export function ldaBuffers(setup: Setup<LdaOptions>): readonly BufferSpec[] {
   return [countBuffer(setup, words * 4), ...others];
 }
 
-/** @throws ERR_LIMIT when a document has too many tokens for a topic's count. */
+/** The ERR_LIMIT error for a document so long that a topic's count could overflow its bit field. */
 export function tooLong({ topics, tokensMax }: LdaShape): SystemError {
   const rule = `with ${topics} topics a document has fewer than ${tokensMax} tokens`;
   return new SystemError('ERR_LIMIT', `${rule}: cut longer ones, or use fewer topics`);

@@ -117,7 +117,7 @@ function slopesAt(ctx: LdaContext, part: number): number {
   return ctx.buffer('slopes') + part * bytes;
 }
 
-/** Adds the slopes of α from the documents of a part's current window. The first window clears them. */
+/** Adds a part's current window of documents to the gradient sums for α. The first window clears the sums. */
 export function documentSlopes(ctx: LdaContext, part: number, window: number): void {
   const { kernels, arena } = ctx;
   const { topics, bits } = ctx.state.shape;
@@ -135,7 +135,7 @@ export function documentSlopes(ctx: LdaContext, part: number, window: number): v
   );
 }
 
-/** Computes the slope of β from the words of block `part`. */
+/** Computes the gradient sum for β from the words of block `part`. */
 export function wordSlopes(ctx: LdaContext, part: number): void {
   const { count, rows, lengths, entries } = openBlock(ctx, part);
   const beta = resultsOf(ctx)[result.beta]!;
@@ -162,8 +162,8 @@ export function stepPriors(ctx: Measuring): void {
 }
 
 /**
- * Writes the topics of a part's documents, in all windows, in the format of a saved model. They follow this host's
- * earlier parts. All parts must have been measured.
+ * Writes the topics of a part's documents, in all windows, in the format of a saved model. The output goes after
+ * this host's earlier parts. All parts must have been measured.
  */
 export function exportDocuments(ctx: LdaContext, part: number): void {
   const { arena, partitions: grid, state } = ctx;

@@ -127,7 +127,7 @@ async function trainTopics(session: Session, request: LdaRequest): Promise<Topic
     ...asked,
     ...(from && { from: firstTopicsOf(session, from, { data, topics: asked.topics }) }),
   };
-  // Nanoseconds of one thread for a stratum: 65 for each token.
+  // Estimated single-thread time of a stratum, at 65 ns per token.
   const stepNs = (65 * data.tokens) / partitions;
   const ask = { data, seed, audit, partitions, options: ldaOptions, stepNs };
   const done = await run(session, ldaRotation, ask);

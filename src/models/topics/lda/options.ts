@@ -18,7 +18,7 @@ const usualWindow = 64;
  */
 const wordTokens = 64;
 const windowsMax = 65_536;
-/** From this many topics per document on, Metropolis–Hastings takes half the time of exact sampling. */
+/** With at least this many topics per document, Metropolis–Hastings is twice as fast as exact sampling. */
 const proposedTopicsMin = 800;
 
 /** Options for α and β. `alphaSum`: Σ α without --alpha. */

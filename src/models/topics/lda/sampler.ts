@@ -25,7 +25,7 @@ import { tableOf, type Table } from './words.ts';
 
 /** Bytes from the plan's beginning to the arrays that it points to. */
 const planBytes = 128;
-/** For mh: tokens of a word that are visited at once (VISIT), and proposals of each kind for a token. */
+/** For mh: the maximum tokens of a word per visit (VISIT), and the number of proposals of each kind per token. */
 const visitTokens = 16_384;
 const mhSteps = 2;
 
@@ -58,7 +58,7 @@ function planSums({ arena }: Scope, { shape, at, room }: Scratch, found = shape.
   arena.i32.set([q, counts, marks, list, sums, tops, running] as number[], at / 4 + 10);
 }
 
-/** Allocates the same sums for the first pass, and the tables that assembly/lda/proposals.ts describes. */
+/** Allocates the tables of assembly/lda/proposals.ts, and the exact sampler's sums, which the first pass needs. */
 function planMh(ctx: Scope, to: Scratch): void {
   const { room, at } = to;
   const { topics } = to.shape;

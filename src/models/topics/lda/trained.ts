@@ -50,7 +50,7 @@ function* layWords(memory: Memory): Generator<void, Places> {
   arena.i32[starts / 4] = end;
   for (let part = parts.first; part < parts.last; part++) {
     const block = openBlock(memory, part);
-    // `first` may put an address before the array, or below 0: kernels compute addresses modulo 2^32.
+    // Subtracting `first` may give an address before the array, or below 0. That is safe: kernels wrap modulo 2^32.
     end = call(memory, 'lda_export_words', {
       count: block.count,
       place: end,
@@ -79,7 +79,7 @@ function tensorsOf(memory: Memory, { name, count, here, cell }: Lists, places: P
   const { grid, parts, isSpread } = memory;
   const entries = entriesHere(memory, cell);
   const all = sumBefore(memory, grid, cell);
-  // `starts` has one row more than there are lists: the last host with parts has it.
+  // `starts` ends with an extra row, the end offset. The host with the last part holds that row.
   const end = parts.first < grid && parts.last === grid ? 1 : 0;
   const tensor = (of: keyof Places, rows: number, own: Range): Tensor => ({
     name: `${name}_${of}`,

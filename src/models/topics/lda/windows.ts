@@ -83,7 +83,7 @@ const sourceOf = (ctx: LdaContext): Source => {
   return { arena: ctx.arena, data: corpusOf(ctx.data), staging: ctx.state.staging };
 };
 
-/** Bytes of a window's starts by word: the number of words in 8 bytes, then the list of assembly/lda/sample.ts. */
+/** Bytes of a window's word list: an 8-byte word count, then the starts by word (assembly/lda/sample.ts). */
 const listBytes = (words: number) => padded(8 * (words + 2));
 
 /** Maps the words [first, last) to their positions in the word list of a part's current window. */
@@ -167,7 +167,7 @@ function imagesOf(ctx: LdaContext): readonly number[] {
   return images;
 }
 
-/** Moves the image of a window, or its first bytes, between memory and the file behind the documents. */
+/** Reads or writes the first `bytes` bytes of a window's image. In the spill file, images follow the documents. */
 function moveImage(
   ctx: LdaContext,
   { part, window }: { readonly part: number; readonly window: number },
@@ -200,7 +200,7 @@ function placeImage(ctx: LdaContext, own: Uint32Array, region: number): void {
   own.set([list + ownListBytes(own), region, list + 8, documents]);
 }
 
-/** Bytes of a part in all windows: of its documents with their topics, and of the topics of its tokens. */
+/** A part's totals over all windows: bytes of its documents, number of tokens, and bytes of the tokens' topics. */
 export function partBytes(ctx: Context<LdaOptions>, part: number) {
   const lines = windowLine(ctx, part);
   let [documents, tokens] = [0, 0];
@@ -211,7 +211,7 @@ export function partBytes(ctx: Context<LdaOptions>, part: number) {
   return { documents, tokens, topics: tokens * samplerOf(ctx).topicBytes };
 }
 
-/** Sets the addresses of all windows of an in-memory part. Their documents and topics are pieces. */
+/** Sets the addresses of all windows of an in-memory part. Registers its documents and topics as pieces. */
 function placeInMemory(ctx: LdaContext, part: number, all: readonly Uint32Array[]): void {
   const { arena } = ctx;
   const { first } = hostParts(ctx, ctx.partitions, hostOfWorker(ctx, ctx.worker));

@@ -87,7 +87,7 @@ export function buildBlock(ctx: LdaContext, block: number): void {
   const { arena, kernels, hosts } = ctx;
   const make = (name: (typeof travelling)[number], sizes: readonly number[]) => {
     const [pieces, bytes] = [ctx.pieces(name), sizes[block]!];
-    // A piece that moves between hosts has memory for the largest piece.
+    // Pieces move between hosts, so each is allocated with the capacity of the largest.
     return hosts.length > 1
       ? pieces.make(block, bytes, Math.max(...sizes))
       : pieces.lay(block, bytes, arena.allocate(bytes));
@@ -120,7 +120,7 @@ export function receiveBlock(ctx: LdaContext, block: number): void {
   const { count, rows, lengths, entries } = openBlock(ctx, block);
   const sizes = ctx.array('i32', travelling.length);
   sizes.set(travelling.map((name) => ctx.pieces(name).bytes(block)));
-  // Packed rows are always shorter, as they lack the end of the last row.
+  // The size shows whether the block is packed: packed `rows` lack the final end offset, so are always shorter.
   const whole = (count + 1) * 4;
   if (sizes[0] === whole) return;
   const all = entriesBefore(ctx, block + 1) - entriesBefore(ctx, block);

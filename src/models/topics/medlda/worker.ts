@@ -123,7 +123,7 @@ function shareWords(
   ctx.share(name, first * row, (last - first) * row, to);
 }
 
-/** Adds the rows of a table to the parts' totals; returns the number of rows with a wrong count of tokens. */
+/** Sums table rows into the part's per-topic totals; returns the number of rows whose token count is wrong. */
 function lostRows(ctx: MedldaContext, rows: Range & { of: 'document' | 'word'; part: number }) {
   const { kernels, arena, options } = ctx;
   const { first, last, of, part } = rows;

@@ -15,7 +15,7 @@ const coherenceWords = 10;
 
 type Coherence = { readonly npmi: Float64Array; readonly meanNpmi: number };
 
-/** Number of documents that contain both top words i and j of a topic (i ≤ j). For i = j, that contain word i. */
+/** Number of documents that contain both top words i and j of a topic (i ≤ j); for i = j, those containing word i. */
 type PairCounts = (topic: number, i: number, j: number) => number;
 
 export function npmiOf(both: number, one: number, other: number, documents: number): number {

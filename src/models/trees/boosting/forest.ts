@@ -94,7 +94,7 @@ export function writeTree(
 
 type Ctx = Pick<ScheduleContext<BoostOptions, unknown>, 'arena' | 'options' | 'buffer' | 'share'>;
 
-/** Writes where the next tree begins. */
+/** Records the next tree's node and word offsets in `starts`. */
 function mark({ arena, buffer }: Ctx, { trees, nodes, words }: Sizes): void {
   arena.i32.set([nodes, words], buffer('starts') / 4 + 2 * trees);
 }

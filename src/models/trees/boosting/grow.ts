@@ -28,7 +28,7 @@ function writeTask(
   const children = childrenOf(node, { split, id: tree.nodes, lambda, sign });
   const [a, b] = [children[0].sums.H, children[1].sums.H];
   const goesOn = node.depth + 1 < depth && Math.max(a, b) >= 2 * minLeaf;
-  // Both children if the parent's histogram was released, else the smaller child.
+  // Fill only the smaller child's histogram, or both if the parent's histogram was released.
   const side = !goesOn ? 0 : node.histogram < 0 ? 3 : a <= b ? 1 : 2;
   i32[at] = tree.k;
   i32[at + 1] = node.id;

@@ -62,7 +62,7 @@ export function openHistograms(ctx: Team) {
     room,
     free,
     signOf: (column: number) => ways.get(column) ?? 0,
-    /** Adds up histogram `part` of all workers. Subtracts the sum from `parent`, which leaves the sibling's. */
+    /** Sums histogram `part` over all workers. Subtracts the sum from `parent` to get the sibling's histogram. */
     take(part: number, parent = -1): number {
       const own = free.pop()!;
       const from = ctx.buffer('parts') + part * bytes;

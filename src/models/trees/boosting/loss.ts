@@ -30,7 +30,7 @@ export const stepMost = 3;
 
 export type Loss = {
   readonly kind: keyof typeof lossCode;
-  /** The quantile, δ or power of the loss; else 0. */
+  /** The loss's parameter: the quantile, Huber's δ or the Tweedie power; 0 for other losses. */
   readonly shape: number;
   /** Prediction before the first tree, if it is not the mean. */
   readonly start?: number;

@@ -306,7 +306,7 @@ function otherShapes(
   ];
 }
 
-/** The number and shape of trees with the lowest loss on a held-out fifth of the rows, and this loss. */
+/** Finds the number and shape of trees with the lowest loss on 20 % held-out rows. Also returns that loss. */
 async function findTrees(
   session: Session,
   growOn: (own: Session) => ReturnType<typeof growing>,
@@ -476,8 +476,8 @@ export const boosting = defineModel({
   needs(sketched) {
     const { rows, classes } = sketched.data;
     const outputs = classes.length > 2 ? classes.length : 1;
-    // Scores, gradients and the order of the rows, and a list of rows for each thread.
     const binned = binnedBytes(sketched, isMostlyZeros(sketched.data));
+    // Besides the bins: scores, gradients and a row order for each output, and a row list for each thread.
     return binned + rows * (16 * outputs + 4 * sketched.threads);
   },
   state: treesState,

@@ -75,7 +75,7 @@ function startOf({ loss, exposure }: BoostOptions, mean: number, weight: number)
   // If all labels are 0, assume half an event to avoid log(0).
   if (loss.kind === 'tweedie') return Math.log((mean || 0.5 / weight) / exposure);
   const [least = Infinity, most = Infinity] = loss.usual ?? [];
-  // Outliers may move the mean of the labels away from nearly all of them.
+  // The quantile loss starts at the mean, unless outliers have pulled the mean out of the labels' usual range.
   const isUsual = least === most || (mean >= least && mean <= most);
   return loss.kind === 'quantile' && isUsual ? mean : (loss.start ?? mean);
 }

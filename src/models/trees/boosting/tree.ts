@@ -10,7 +10,7 @@ import type { BoostOptions } from './team.ts';
  */
 export type Choices = {
   readonly columns: readonly number[];
-  /** Groups of interacting columns that contain all columns of the splits above; undefined: all columns may interact. */
+  /** The interaction groups that contain every column split on above this node; undefined: all columns may interact. */
   readonly groups: readonly (readonly number[])[] | undefined;
 };
 
@@ -65,7 +65,7 @@ export type Node = {
 
 type Open = { readonly node: Node; readonly turn: number };
 
-/** Equal gains are ordered by node, the earlier one first. */
+/** Heap order: the larger gain first. Ties go to the earlier node. */
 const isBefore = (a: Open, b: Open) => {
   const [own = -1, other = -1] = [a.node.split?.gain, b.node.split?.gain];
   return own === other ? a.turn < b.turn : own > other;

@@ -41,7 +41,7 @@ function ruleOf(n: number): Rule {
   };
 }
 
-/** The fraction that passes a path's splits on one column: `one` (o_k) for this row, `zero` (z_k) for training rows. */
+/** A path's splits on column k. `one` (o_k): 1 if this row passes. `zero` (z_k): share of training rows that pass. */
 type Gate = { readonly one: number; readonly zero: number };
 const open: Gate = { one: 1, zero: 1 };
 

@@ -19,7 +19,7 @@ export type Explained = {
   readonly offset: number;
 };
 
-/** Weights of the nodes. LightGBM may leave out the weight of a split, which is the sum of the children's weights. */
+/** Weights of the nodes. LightGBM may omit a split's weight; it is then computed as the sum over its children. */
 function weightsOf({ nodes, column, child }: Nodes, notes: Float32Array): Float64Array {
   const weights = Float64Array.from({ length: nodes }, (_, node) => notes[2 * node + 1]!);
   // Children have larger numbers than their parent.
@@ -48,7 +48,7 @@ function weighed(tree: Nodes, notes: Float32Array, adds: Float64Array) {
   };
 }
 
-/** The scores of a model: one for each class if classes have their own trees. `one`: the class whose votes count. */
+/** Groups a model's trees by the score that they add to. If the trees vote, `one` is the class to explain. */
 export function openScores(arena: Arena, trained: TrainedModel, one: number): readonly Explained[] {
   const { trees, outputs, link, offset, classes } = trained.facts as TreesFacts;
   const from = (name: string) => arena.i32.subarray(tensorAt(trained, name) / 4);

@@ -70,7 +70,7 @@ const factsFor = (data: Samples) => ({
   outputs: Math.max(data.classes.length, 1),
 });
 
-/** Returns a function that grows a forest by options. */
+/** Returns a function that grows a forest with the given options. */
 const growing =
   <Facts extends object>(
     session: Session,
@@ -103,7 +103,7 @@ const [manyTrees, triedTrees, triedRows] = [30, 12, 10_000];
 
 type Shape = Pick<GrowOptions, 'tries' | 'minLeaf'>;
 
-/** Relative drop in error that trying all columns must achieve: it is far slower, and smaller drops are noise. */
+/** Trying all columns is far slower, so it must lower the error by at least this share. Smaller drops are noise. */
 const clearly = 0.06;
 
 /**
@@ -265,7 +265,7 @@ function checkAlone({ balanced, classWeight }: { balanced: boolean; classWeight:
   throw new SystemError('ERR_CONFIG', `${rule}: leave it out, or name one with --label`);
 }
 
-/** Adds prediction intervals to a forest: a sampled number for each of its `nodes`. */
+/** Adds prediction intervals to a forest: the tensor `samples`, with a slot for a sampled label per node. */
 const withSamples = (
   { facts, tensors, ...trained }: TrainedModel,
   { percent, nodes, at }: { readonly percent: number; readonly nodes: number; readonly at: number },
@@ -277,7 +277,7 @@ const withSamples = (
 
 type OutOfBag = { readonly error: number; readonly metrics: Metrics };
 
-/** The out-of-bag error: the sum over the targets, with the means of their metrics. */
+/** Out-of-bag evaluation of all targets: their errors are summed, and their metrics averaged. */
 async function judgeAll(
   session: Session,
   grown: readonly Grown[],

@@ -52,7 +52,7 @@ export type GrowOptions = Binned & {
   readonly several: SeveralTargets | undefined;
 };
 
-/** Number of classes, and of values in a leaf: numbers or shares of classes. */
+/** `classes`: number of classes over all targets. `outputs`: length of a leaf's list of numbers or class shares. */
 function outputsOf({ data, options }: Pick<Setup<GrowOptions>, 'data' | 'options'>) {
   const { several } = options;
   if (several === undefined) {
@@ -278,7 +278,7 @@ const bytesOf = ({ data }: Pick<Ctx, 'data'>, done: Done) => ({
   bags: done.trees * bagBytes((data as Samples).rows),
 });
 
-/** Writes where the next tree begins. */
+/** Records the next tree's node and word offsets in `starts`. */
 function mark({ arena, buffer }: Ctx, most: Count, { trees, nodes, words }: Done): void {
   if (nodes > most.nodes || words > most.words) tooLarge(most);
   arena.i32.set([nodes, words], buffer('starts') / 4 + 2 * trees);

@@ -55,7 +55,7 @@ export async function agreeOnRoom(session: Session, data: Samples, trees: number
   };
 }
 
-/** Nodes and words of a forest that fit into `bytes`, in the proportion of the largest tree. */
+/** Numbers of nodes and words that fit into `bytes`, in the same ratio as in the worst-case `tree`; at most `most`. */
 export function fitting(bytes: number, tree: Count, most: Count): Count {
   const one = tree.nodes * (sizes.nodes + sizes.notes) + tree.words * sizes.words;
   return {

@@ -22,7 +22,7 @@ function numbersOf(starts: Int32Array, count: number): Float32Array {
 
 type Grown = {
   readonly data: Samples;
-  /** Addresses of the trees' bags, with a bit for each training row, and of the rows' weights. */
+  /** Addresses of the bitmaps of each tree's training rows, and of the row weights. */
   readonly bags: number;
   readonly weights: number;
   readonly seed: number;

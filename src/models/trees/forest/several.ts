@@ -52,10 +52,10 @@ export function placeTargets(arena: Arena, { rows }: Samples, targets: readonly 
   return {
     place,
     count: T,
-    /** Length of a leaf's list: the number of targets, or of all their classes. */
+    /** Values per leaf: one per target for regression, one per class of each target for classification. */
     outputs,
     areNumbers,
-    /** For each target its first output, and the mean that was subtracted from its numbers. */
+    /** Per target: the index of its first output, and the mean that was subtracted from its values. */
     firsts,
     means,
   };

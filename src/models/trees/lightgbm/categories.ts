@@ -17,7 +17,7 @@ type Texts = readonly string[];
 function canHave(info: ColumnInfo, count: number): boolean {
   if (info.kind === 'unused') return true;
   if (info.kind === 'category') return info.largest < count;
-  // A list ends with a category that occurs, so the largest number must be the last category.
+  // Ordered categories: a list's last category occurs in the data, so the column's maximum must be its code.
   return info.least >= 0 && Number.isInteger(info.least) && info.largest === count - 1;
 }
 

@@ -38,7 +38,7 @@ const links: Readonly<Record<string, TreesFacts['link']>> = {
   'rank:map': 'sum',
 };
 
-/** Inverse link functions: they convert `base_score` to a raw score. */
+/** Link functions (logit, log), which convert `base_score` to a raw score. */
 const scoreOf: Readonly<Partial<Record<TreesFacts['link'], (base: number) => number>>> = {
   logistic: (base) => Math.log(base / (1 - base)),
   chance: (base) => Math.log(base / (1 - base)),

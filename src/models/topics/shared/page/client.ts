@@ -22,7 +22,7 @@ function addressed(): number {
 function choose(place: number): void {
   if (location.hash !== hashOf(place)) location.hash = hashOf(place);
   else show();
-  // On a narrow screen the topic is below the list; on a wide one it may still be scrolled down.
+  // Scroll to the topic: on a narrow screen it is below the list, and on a wide one its heading may be out of view.
   if (matchMedia(oneColumn).matches) byId('topic').scrollIntoView({ block: 'start' });
   else byId('name').scrollIntoView({ block: 'nearest' });
 }

@@ -19,7 +19,7 @@ export type Links = { topic(place: number): void; word(word: string): void };
 
 const wordsShown = 15;
 
-/** A row with a word and its bar: occurrences in this topic, in front of occurrences in all topics. */
+/** A row with a word and two overlaid bars: its count in this topic, and behind it its count in all topics. */
 function wordRow({ word, here, all }: WordBar, most: number, links: Links): HTMLElement {
   const part = (name: string, count: number) =>
     styled(h('span', { class: name }), { width: `${((100 * count) / most).toFixed(1)}%` });
