@@ -19,7 +19,7 @@ type RunnerOptions = {
   onRun(run: Run, done: boolean): void;
 };
 
-/** The machine's limits are measured again after this many timed runs. */
+/** The machine's performance limits are measured again after this many timed runs. */
 const runsBetween = 6;
 
 const cli = new URL('./cli.js', import.meta.url);

@@ -1,5 +1,5 @@
-// Adaptive staleness: the number of clocks that a reader's values may lag is adjusted during the run. The bound is
-// the reader's own (freshness.ts), so every worker adapts by itself, within a user's bound.
+// Adaptive staleness: the number of clocks that a reader's values may lag is adjusted during the run. Each worker
+// has its own bound (freshness.ts) and adapts it independently, up to the maximum that the user has set.
 //
 //   waits for more than a tenth of its time   → one clock more   (stragglers are holding it up)
 //   waits for less than a fiftieth, for long  → one clock less   (fresher values converge faster)

@@ -1,8 +1,8 @@
 // The auditor: measures the real staleness of reads, and detects reads beyond their bound.
 //
 // It counts from ground truth. In an audited run every push adds 1 to its worker's row of a ledger table, through
-// the same delta log and the same fold as every other update. The value that a read finds there is the real number
-// of that worker's clocks in the tables, independent of the gates.
+// the same delta log and the same fold as every other update. So a read of the ledger shows how many of each worker's
+// clocks the tables really contain, independent of the gates.
 import { limits } from '../base/limits.ts';
 import type { Policy } from '../tables/freshness.ts';
 import { requiredClock } from '../tables/freshness.ts';

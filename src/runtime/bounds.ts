@@ -30,7 +30,7 @@ type Copy = Named & { readonly table: TablePlan; content: Uint8Array };
 type Delta = Named & { readonly table: TablePlan; readonly target: number };
 
 export type Bounds = {
-  /** Memory for the rows that a push reads of a table; undefined if a run is not checked. */
+  /** Allocates guarded memory for the table rows that a push reads; undefined in a run without checks. */
   readonly room?: (table: TablePlan) => Room;
   /** Wraps a log so that deltas are first written to guarded regions. */
   guard(log: DeltaLog): DeltaLog;

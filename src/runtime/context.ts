@@ -33,13 +33,13 @@ export type Ground = {
   readonly plan: RunPlan;
   /** For a run that is recorded or replayed. */
   readonly tape?: WorkerTape;
-  /** Receives the states of a run that are to be saved. */
+  /** Receives each checkpoint state for saving. */
   readonly keep?: (kept: Kept) => void;
   /** Asks the supervisor to write or read parts of a state; absent on hosts without threads. See Control.filed. */
   readonly file?: (filing: Filing) => void;
   /** For a run that is watched. */
   readonly gauge?: Gauge;
-  /** In a profiled run, the mailbox calls this with the host that its own host waits for. */
+  /** In a profiled run, the mailbox calls this to report which other host it is waiting for. */
   readonly onStanding?: Followed['onStanding'];
   /** Clock for measuring waits: a simulator has its own. */
   readonly nowMs: () => number;
@@ -48,7 +48,7 @@ export type Ground = {
 /** Context of an actor's loop that calls functions of the program. */
 export type Stage = Ground & {
   readonly program: AnyProgram;
-  /** Desks by worker, for workers that share the scheduler's thread. */
+  /** Message queues to and from the scheduler, by worker. Only for workers that share the scheduler's thread. */
   readonly desks?: readonly Desk[];
 };
 

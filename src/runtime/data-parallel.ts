@@ -102,7 +102,7 @@ function openFolder(stage: Stage): (clock: number) => Generator<Step, boolean> {
 
 const sampledWords = 61;
 
-/** A hash of a few words of each log: 28 bits. */
+/** A 28-bit hash over evenly spaced words of each delta log. */
 function sampleLogs({ arena, plan }: Stage, own: Range): number {
   let sum = 0;
   for (let p = own.first; p < own.last; p++) {

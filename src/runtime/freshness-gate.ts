@@ -27,7 +27,7 @@ export type Gate = {
   isAnswered(): boolean;
   /** Asks for rows that pushes from `clock` on will read, without waiting. */
   prefetch(clock: number, reads: Reads): void;
-  /** How many clocks of the slowest writer the rows contain, if a push reads them now. */
+  /** Number of the slowest writer's clocks that a push would see if it read these rows at once. */
   seen(reads: Reads): number;
   /** True if the pushes of `clock` see all clocks before it. */
   isBarrier(clock: number): boolean;
@@ -47,7 +47,7 @@ export function isEager({ policy, lockStep }: RunPlan): boolean {
 
 type Caches = ReturnType<typeof cachesOf>;
 
-/** Keeps the rows that a push reads in their caches until it has its copy of them. */
+/** Pins the cached rows that a push reads, until the push has copied them. */
 function openPins({ arena, lock }: Stage, caches: Caches) {
   const pinned: { cache: RowCache; row: number }[] = [];
   return {
@@ -130,7 +130,7 @@ function openAsking({ arena, control, thread }: Stage) {
   let asked = 0;
   /** Number of requests that a push waits for. */
   let awaited = 0;
-  /** Offers the queued requests to the mailbox. What its full ring refuses is offered again later. */
+  /** Offers the queued requests to the mailbox. If its ring is full, the rest stay queued. */
   const offer = () => {
     let offered = 0;
     for (let next = waiting[0]; next !== undefined && wants.offer(next); next = waiting[0]) {
@@ -317,7 +317,7 @@ export function openGate(stage: Stage): Gate {
       const local = control.minClock();
       if (cluster === undefined) return local;
       const cached = read().map((table) => {
-        // A requested row is as old as its last answer; the pushed rows of a table are all equally fresh.
+        // Rows fetched on request each have their own age. Rows sent eagerly share the clock of their table.
         const asked = !eager && table.access === 'rows';
         return asked ? oldestOf(cluster, table, reads) : control.tableClock(table.id);
       });

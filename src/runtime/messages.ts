@@ -104,7 +104,7 @@ export type Desk = {
 
 export const openDesk = (): Desk => ({ inbox: handing(), reports: handing<Said, Report>() });
 
-/** A typed sender over a ring. If the ring refuses a message, the caller need not offer it again. */
+/** A typed sender over a ring. Unlike with `longSender`, the caller may drop a message that the ring refuses. */
 export function sender<M>(ring: RingWriter): Sender<M> {
   const encoder = valueEncoder();
   return {

@@ -1,4 +1,4 @@
-// Rows of a push: the part of its partition's rows that its clock visits. In a scheduled program a push has no
+// Selects the data rows of a push: the current clock's slice of its partition. In a scheduled program a push has no
 // partition of its own, and gets the rows of all partitions of its worker.
 import { SystemError } from '../base/errors.ts';
 import { rangeOf, type Range } from '../base/ranges.ts';

@@ -55,7 +55,7 @@ export type RunPlan = ScratchPlan & {
   readonly planned: number;
   /** Address of the directory of created tables: see created-tables.ts. */
   readonly created: number;
-  /** All tables bulk-synchronous: reads in place, deterministic folds at a gate. */
+  /** True if all tables are bulk-synchronous. Pushes then read in place, and folds are deterministic, at a barrier. */
   readonly lockStep: boolean;
   readonly buffers: Readonly<Record<string, number>>;
   readonly bufferBytes: Readonly<Record<string, number>>;
@@ -66,8 +66,8 @@ export type RunPlan = ScratchPlan & {
   /** Names of the buffers that the run allocated itself. In a checked run they have guards. */
   readonly ownBuffers: readonly string[];
   /**
-   * Delta logs of this host's partitions. In a scheduled run: delta logs of this host's workers, or on the
-   * scheduler's host of all workers. See logAt.
+   * Delta logs of this host's partitions. In a scheduled run, logs belong to workers instead, and the scheduler's host
+   * has the logs of all hosts' workers. See logAt.
    */
   readonly logs: { readonly at: number; readonly bytes: number; readonly first: number };
   /** The program has a schedule. */
@@ -108,7 +108,7 @@ export type ClusterPlan = {
   readonly size: number;
   /** Number of the run in its job: the same on every host. */
   readonly run: number;
-  /** The host's first worker among all hosts' workers. */
+  /** Global number of this host's first worker. */
   readonly firstWorker: number;
   readonly workers: number;
   /** Workers of each host, by rank. */
@@ -185,7 +185,7 @@ export type RunRequest = Omit<RunPlan, Planned> & {
   readonly local?: boolean;
   /** True if the run continues an earlier run of this job, which paused for a checkpoint. */
   readonly goesOn?: boolean;
-  /** Number of workers that are worth using in a run on one host; default: one for each thread. */
+  /** Maximum useful number of workers in a run on one host; default: one per thread. */
   readonly workers?: number;
 };
 

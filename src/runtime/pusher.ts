@@ -23,13 +23,13 @@ export type Pusher = {
   readonly lags: readonly number[];
   readonly gate: Gate;
   readonly created: CreatedTables;
-  /** Asks for the rows that `work` reads; push it when `gate.isAnswered()`. */
+  /** Requests the rows that `work` reads. Call `push` once `gate.isAnswered()` is true. */
   prepare(work: unknown, turn: Turn): void;
   /** Runs the program's push on copies of what it reads; its deltas are in the partition's log afterwards. */
   push(work: unknown): unknown;
   /** Runs a runtime task on pieces instead of a push. Returns the number of the file request to wait for, if any. */
   pushPieces(work: PieceWork, turn: Turn): number | undefined;
-  /** Adds the finished clock of this worker to the ledger, through its last log. */
+  /** In an audited run, counts this worker's finished clock in the ledger table, via the delta log of its last push. */
   enterLedger(): void;
   /** Bytes that the last push of a scheduled program shared with other hosts, and the deltas of that push. */
   shared(): readonly (Shared | Passed)[];

@@ -37,7 +37,7 @@ function checkWorks(works: readonly unknown[], workers: number): void {
   }
 }
 
-/** The scheduler of a program, step by step. */
+/** The scheduler's loop, as a generator (loop.ts). */
 export function schedulerLoop(stage: Stage): Loop<SchedulerSummary> {
   const { control, thread, plan } = stage;
   /** The clock that is being scheduled or pulled. */

@@ -15,7 +15,7 @@ export const doings: Readonly<Record<Activity, WorkerStatus['doing']>> = {
 
 export type ThreadState = {
   readonly clock: number;
-  /** For lock-step runs: finished pushes; the last one is not folded yet. */
+  /** In lock-step runs: number of finished pushes. It exceeds `clock` until the last push is folded. */
   readonly pushed: number;
   readonly doing: WorkerStatus['doing'];
 };
@@ -31,7 +31,7 @@ export type Surroundings = {
 
 const isBusy = ({ doing }: ThreadState) => doing !== 'wait' && doing !== 'idle';
 
-/** Number of clocks that a worker has finished. Half a clock is added if the worker only has to fold its push. */
+/** Number of clocks that a worker has finished. A push that is done but not yet folded counts as half a clock. */
 const progressOf = ({ clock, pushed }: ThreadState) => clock + (pushed > clock ? 0.5 : 0);
 
 function slowest(workers: readonly ThreadState[], but: number): number | undefined {
@@ -44,7 +44,7 @@ function slowest(workers: readonly ThreadState[], but: number): number | undefin
   return found;
 }
 
-/** In a scheduled run a thread waits for work or results, and so for the threads that compute. */
+/** In a scheduled run, a wait is attributed to the scheduler if it is busy, else to a busy worker, else to a host. */
 function inSchedule({ workers, scheduler, host }: Surroundings, own: number): Awaited | undefined {
   if (scheduler !== undefined && isBusy(scheduler)) return { scheduler: true };
   const worker = workers.findIndex((state, other) => other !== own && isBusy(state));

@@ -20,9 +20,9 @@ export type Correlations = {
   /** Correlation below which a pair may be updated at the same time. */
   readonly threshold: number;
   /**
-   * Moments of the variables of `list`, row by row: gram[i·n + j] = Σ x_i x_j. The first `newOf(list)` rows are
-   * enough. For centred columns they give Pearson's correlation, else the cosine. A column of zeros is correlated
-   * with no other.
+   * Caches correlations from the Gram matrix of the variables in `list`: gram[i·n + j] = Σ x_i x_j. Only the first
+   * `newOf(list)` rows are needed. Centred columns give Pearson's correlation, others the cosine. A column of zeros is
+   * correlated with no other.
    */
   note(list: Int32Array, gram: ArrayLike<number>): void;
   /** Correlation of a pair: 0 if weaker than the threshold, undefined if unknown. */

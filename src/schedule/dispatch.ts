@@ -3,7 +3,7 @@
 //
 //   candidate k is kept  ⇔  |corr(k, j)| < ρ  for all j kept before it and all j in flight
 //
-// The choice is greedy, so the best candidate is only rejected because of one in flight.
+// The choice is greedy, so only a variable in flight can cause the best candidate to be rejected.
 //
 // The dispatcher tracks which variables are in flight. It takes candidates from a source: local pickers (schedule.ts),
 // or pickers on other threads and hosts (shards.ts).
@@ -16,7 +16,7 @@ export type Rejection = {
   /** The variable that `variable` is correlated with, and their correlation. */
   readonly because: number;
   readonly correlation: number;
-  /** `phase`: `because` is in the same phase; `flight`: in an earlier phase that has not ended. */
+  /** Location of the conflicting variable: in the same `phase`, or in an earlier phase that is still in `flight`. */
   readonly where: 'phase' | 'flight';
 };
 
@@ -86,7 +86,7 @@ export type Phase = {
   readonly number: number;
   /** Variables to update at once; never empty. */
   readonly picked: Int32Array;
-  /** Their priorities; 0 if the schedule has none. */
+  /** Priorities of the picked variables; 0 if the schedule has none. */
   readonly priorities: Float64Array;
   /** The first rejected candidates; `turnedDown` counts all. */
   readonly rejected: readonly Rejection[];
@@ -143,7 +143,7 @@ export type DispatchOptions = {
   readonly most: number;
   readonly depth: number;
   readonly correlations: Correlations | undefined;
-  /** Number of candidates for a phase; undefined: as many as the filter makes necessary. */
+  /** Number of candidates per phase. If undefined, it adapts to the number of recent rejections. */
   readonly pool: number | undefined;
   /** Number of ranges that the source draws from in turns. */
   readonly ranges: number;

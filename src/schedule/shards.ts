@@ -22,7 +22,7 @@ import {
   type ScheduleOptions,
 } from './schedule.ts';
 
-/** Plain data: it is sent inside a work. */
+/** The coordinator's request to a shard. Plain data, since it is sent inside a work item. */
 export type PlanOrder = {
   readonly shard: number;
   readonly count: number;
@@ -36,7 +36,7 @@ export type PlanOrder = {
   readonly left: readonly number[];
 };
 
-/** Plain data: it is sent inside a partial. */
+/** A shard's answer to an order. Plain data, since it is sent inside a partial result. */
 export type Proposal = {
   readonly shard: number;
   readonly candidates: readonly number[];

@@ -223,7 +223,7 @@ export class Connections {
     const back = way(b, a);
     this.#open.set(id, { id, ways: [way(a, b), back] });
     this.#trace.add(`connected ${id} ${a}-${b}`);
-    // The end that accepted has the connection first.
+    // The accepting end is notified first, the connecting end one latency later.
     this.#tell(b, (endpoint) => endpoint.connected(id, a));
     this.#time.after(this.#faults.link.latencyMs, `connected ${a}-${b}`, () => {
       if (!back.deaf) this.#tell(a, (endpoint) => endpoint.connected(id, b));
@@ -272,7 +272,7 @@ export class Connections {
     const { nowMs } = this.#time;
     const cutUntilMs = this.#cutUntil(way.from, way.to);
     if (cutUntilMs !== undefined) {
-      // TCP sends again at doubling intervals, so the delay after a cut may be as long as the cut.
+      // TCP retransmits with exponential backoff, so the extra delay after a cut may be as long as the cut.
       const backoffMs = Math.min(1000, cutUntilMs - nowMs) * this.#prng.uniform();
       way.heldUntilMs = Math.max(way.heldUntilMs, cutUntilMs + backoffMs);
       way.lastArrivalMs = Math.max(way.lastArrivalMs, way.heldUntilMs);

@@ -15,7 +15,7 @@ export type LinkModel = {
   readonly loss: number;
 };
 
-/** Nothing arrives at `to` from `from`. A cut in both directions has two entries. */
+/** A one-way outage: host `to` receives nothing from host `from`. A cut in both directions needs two entries. */
 export type Cut = {
   readonly from: number;
   readonly to: number;

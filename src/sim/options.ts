@@ -5,7 +5,7 @@
 import { SystemError } from '../base/errors.ts';
 import { noFaults, perfectLink, type FaultPlan, type Slowdown } from './faults.ts';
 
-/** A number and a unit from a table; the unit `''` allows a number alone. */
+/** Describes an option's value: a number with a unit. If `units` has the key `''`, the unit is optional. */
 type Quantity = {
   /** Factor of each unit. */
   readonly units: Readonly<Record<string, number>>;
@@ -68,7 +68,7 @@ export type NetworkOptions = {
   readonly jitter?: string;
   readonly bandwidth?: string;
   readonly loss?: string;
-  /** Factor by which the last host is slower than the others; or the form that `transientOf` reads. */
+  /** Factor by which the last host is slower than the others, or a stall such as `transient:4clocks:50%`. */
   readonly straggler?: string;
 };
 

@@ -1,8 +1,8 @@
-// A host of a replayed run: the real tables, workers and member of a host on one thread, which carry out their
-// steps in the recorded order.
+// A host of a replayed run. It runs the real tables, workers and member (src/mailbox/member.ts) on one thread, and
+// carries out their steps in the recorded order.
 //
-//   tickets     the order in which workers and member held the table lock: a worker's step has one section of it
-//   inputs      the inputs of the member, in order. Before one of its sections, the workers take all steps whose
+//   tickets     the order in which workers and member held the table lock; each worker step takes the lock once
+//   inputs      the inputs of the member, in order. Before the member takes the lock, the workers take all steps whose
 //               tickets come first
 //   packets     are sent by the other replayed hosts; an input waits for its packet
 import { assert } from '../base/assert.ts';
@@ -160,7 +160,7 @@ export class ReplayedHost {
     return { read: enter, write: enter, inSteps: (_, section) => enter(section) };
   }
 
-  /** Carries out the next section of the worker whose turn it is; returns false if it is no worker's turn. */
+  /** Runs the next critical section of the worker whose turn it is; returns false if it is no worker's turn. */
   #runTicket(): boolean {
     const before = this.#ticket;
     const worker = this.#workers[this.#options.record.tickets[before] ?? -1];
@@ -177,7 +177,7 @@ export class ReplayedHost {
       worker.done = done === true;
       if (worker.done || value?.kind === 'ready') break;
     }
-    // Take the wants at once: the worker continues before the member handles them, and reuses their memory.
+    // Take the row requests at once: the worker continues before the member handles them, and reuses their memory.
     this.#opened?.takeWants((want, from) => this.#wants[from]?.push(want));
   }
 

@@ -202,7 +202,7 @@ export class SimulatedHost implements NetworkListener {
     return this.#part?.tableBytes ?? [];
   }
 
-  /** Counts of the data that the member retains until other hosts have it. */
+  /** Number of unconfirmed batches, and of parts that wait for other hosts' parts. */
   get kept(): { readonly batches: number; readonly heldParts: number } {
     return this.#part?.kept ?? { batches: 0, heldParts: 0 };
   }

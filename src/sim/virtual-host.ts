@@ -114,7 +114,7 @@ export class VirtualHost implements Network {
     return this.#of(to).session.heldBytes;
   }
 
-  /** The host's code has finished: packets that it has sent are still delivered, and the others are told. */
+  /** Closes all sessions when the host's code has finished. Packets already sent are still delivered. */
   close(): void {
     if (this.#closing || !this.#alive) return;
     this.#closing = true;

@@ -19,7 +19,7 @@ export type SentBoot = Omit<Boot, 'meter' | 'keep' | 'file'> & {
 /** Serves an actor on its thread. `keep` saves the code that V8 has compiled: see compiled.ts. */
 export type ServeThread = (keep?: () => void) => void;
 
-/** Compiled code is saved after each of this many first runs: a job may have several runs that use different code. */
+/** Compiled code is saved after each of the first `keptRuns` runs, since a job's runs may use different code. */
 const keptRuns = 4;
 
 /** Wraps the actor so that `keep` is called after each of its first runs. */

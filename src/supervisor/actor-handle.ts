@@ -25,7 +25,7 @@ export class ActorHandle<Summary, A extends Actor<Summary> = Actor<Summary>> {
 
   /** Receives the saved states of the actor's run. */
   onKept: ((kept: Kept) => void) | undefined;
-  /** Writes and reads parts of states for its run. */
+  /** Handles the actor's requests to write or read parts of a checkpoint. */
   onFiling: ((filing: Filing) => void) | undefined;
 
   /** `clock` returns the actor's current clock, for the error message if its thread ends. */

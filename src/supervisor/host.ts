@@ -51,13 +51,13 @@ export type HostOptions = {
   readonly pushTimeoutMs?: number;
   /** Records the events that decide the results of runs: see `records`. */
   readonly recording?: boolean;
-  /** Checks that kernels of its runs stay within their memory. */
+  /** If true, checks that kernels stay within their memory bounds. */
   readonly check?: boolean;
   /** True if all programs of the host are built in: its threads then start without the module loaders of this process. */
   readonly builtInOnly?: boolean;
   /** Present if the job is profiled. */
   readonly meters?: Meters;
-  /** Bytes of its memory that stay unused: see planLayout. */
+  /** Bytes of the host's memory that stay unused: see planLayout. */
   readonly unusedBytes?: number;
 };
 
@@ -93,7 +93,7 @@ export class Host {
   /** This host can write and read state files while a run waits. */
   readonly files = true;
   readonly threads: number;
-  /** Number of threads that may read files into its memory at once. */
+  /** Number of threads that may read files into the host's memory at once. */
   readonly loaders: number;
   readonly meters: Meters | undefined;
   readonly #control: Control;
@@ -104,7 +104,7 @@ export class Host {
   #scheduler: ActorHandle<SchedulerSummary> | undefined;
   /** Present once the host has begun to join others. */
   #membership: Membership | undefined;
-  /** True while the other hosts take no part in its runs. */
+  /** True during `workAlone`, when runs use only this host. */
   #isAlone = false;
   #world: World;
   #running = false;
@@ -166,7 +166,7 @@ export class Host {
     return this.#world;
   }
 
-  /** Calls `body`, whose runs the other hosts take no part in. */
+  /** Calls `body`. Runs that it starts use only this host. */
   workAlone<T>(body: () => Promise<T>): Promise<T> {
     this.#isAlone = true;
     return body().finally(() => (this.#isAlone = false));
@@ -194,7 +194,7 @@ export class Host {
     };
   }
 
-  /** Records of its runs so far, if it records them. */
+  /** Records of this host's runs so far, if `recording` is set. */
   get records(): readonly RunRecord[] {
     return this.#records;
   }
@@ -308,7 +308,7 @@ export class Host {
     throw fromFault(fault);
   }
 
-  /** Tells the other hosts of a run, if it has any, why it fails here. */
+  /** Reports this host's fault to the other hosts of the run, if there are any. */
   #tell(others: Membership | undefined, fault: Fault): void {
     if (others === undefined) return;
     this.#fault ??= fault;

@@ -1,4 +1,4 @@
-// The meters of a profiled host: for its main thread and its other threads, and their profiles at the end.
+// Sets up a meter for each thread of a profiled host, including the main thread, and collects the profiles at the end.
 // Only profiled runs load this file.
 //
 //   host ── metering ──▶ thread             with its boot

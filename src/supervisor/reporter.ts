@@ -34,7 +34,7 @@ type Run = {
   readonly plan: RunPlan;
   readonly gaugesAt: number;
   readonly program: string;
-  /** True if its clocks and reads count for the job: runs that only evaluate do not count. */
+  /** True if the run's clocks and reads are added to the job's totals; false for runs that only evaluate. */
   readonly counts: boolean;
 };
 
@@ -159,7 +159,7 @@ export class Reporter {
     const { tables, policy, scheduled } = this.#run.plan;
     const read = readPolicy(tables, policy);
     const clocks = [...(this.#standing?.clocks ?? [])];
-    // The threads know this host's clock at once, the mailbox only later.
+    // This host's clock is read from its threads, since the mailbox's value lags behind.
     if (!scheduled || clocks.length === 0)
       clocks[rank()] = control.minClock(this.#run.plan.workers);
     const all = addLists(staleness, lags);

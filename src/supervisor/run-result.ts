@@ -40,7 +40,7 @@ export function joined(before: RunResult | undefined, last: RunResult): RunResul
 
 export function resultOf(plan: RunPlan, outcomes: readonly Summary[]): RunResult {
   const lags: number[] = [];
-  // Without bounded staleness other workers may be some passes ahead of the worker that decides when the run rests.
+  // Use the clocks of the worker that paused the run: with unbounded staleness, others may be passes ahead.
   const resting = outcomes.find((summary) => 'rests' in summary && summary.rests === true);
   let auditedPairs: number | undefined;
   let most = 0;

@@ -44,7 +44,7 @@ export type Supervised = {
   /** The program's own kernels. */
   readonly userModule: WebAssembly.Module | undefined;
   readonly handles: readonly Handle[];
-  /** The mailbox among the handles: the other hosts already know its faults. */
+  /** The mailbox's handle. Its faults are not forwarded, since the other hosts already know them. */
   readonly mailbox: Handle | undefined;
   readonly pushTimeoutMs: number;
   readonly hooks: RunHooks;

@@ -9,7 +9,7 @@ const hotRows = 8;
 
 type Counts = {
   rows: number;
-  /** Bytes of finished runs, and of the current one. */
+  /** Bytes sent in finished runs; `bytes` counts the current run. */
   earlierBytes: number;
   bytes: number;
   readonly updates: Map<number, number>;
@@ -65,7 +65,7 @@ export class TableCounts {
 
   #of(id: number): Counts | undefined {
     const table = this.#tables[id];
-    // The ledger of an audited run has no parameters.
+    // Skip the ledger table of an audited run: it holds no model parameters.
     if (table === undefined || table.name === ledgerTable) return undefined;
     const known = this.#byName.get(table.name);
     const counts = known ?? { rows: 0, earlierBytes: 0, bytes: 0, updates: new Map() };

@@ -13,7 +13,7 @@ export const inModel = 'data:application/wasm;base64,';
 type How = {
   /** Loads the build whose assertions trap, FILE.debug.wasm, if it lies beside FILE.wasm. */
   readonly debug?: boolean | undefined;
-  /** Keeps the code in the module, for profiles: see wasm/kept-code.ts. */
+  /** Embeds the module's own bytes in a custom section, for profiling: see wasm/kept-code.ts. */
   readonly keepsCode?: boolean;
 };
 

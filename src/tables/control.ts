@@ -136,7 +136,7 @@ function openEnding(i32: Int32Array, wake: () => void) {
   };
 }
 
-/** Wake-up calls to the mailbox. Each wakes its event loop, which takes longer than a short clock. */
+/** Wake-up calls to the mailbox. They are kept rare: waking its event loop takes longer than a short clock. */
 function openCalls(i32: Int32Array, callMailbox: () => void) {
   const { clocks } = controlLine;
   return {
@@ -144,7 +144,7 @@ function openCalls(i32: Int32Array, callMailbox: () => void) {
     calls: { cell: callCell, now: () => Atomics.load(i32, callCell) },
     /** The mailbox answers calls from now on. */
     attend: () => void Atomics.store(i32, attendedCell, 1),
-    /** Other hosts know the clocks up to `told`. Workers call the mailbox from clock `due` on, and before they wait. */
+    /** `told`: last clock sent to other hosts. Workers wake the mailbox from clock `due` on, and before they wait. */
     setDue(told: number, due: number): void {
       Atomics.store(i32, toldCell, told);
       Atomics.store(i32, dueCell, due);
@@ -247,7 +247,7 @@ function openOthers(i32: Int32Array) {
 function openWants(i32: Int32Array) {
   const { granted } = controlLine;
   return {
-    /** Number of a worker's wants that were granted, in any order. */
+    /** Number of a worker's row requests that have been answered, in any order. */
     granted: (worker: number) => Atomics.load(i32, word(granted, worker)),
     grant: (worker: number) => void Atomics.add(i32, word(granted, worker), 1),
     /** Bit mask of a worker's pending prefetches. */

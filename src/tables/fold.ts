@@ -1,5 +1,5 @@
-// Folding: F of the paper, A ← A + Δ. Applies the records of a delta log to the tables, within a share of every
-// table's rows, so that several workers can fold one log without conflicts.
+// Folding: A ← A + Δ, the function F of the Petuum paper. Applies the records of a delta log to the tables. Each call
+// covers only a share of every table's rows, so that several workers can fold one log without conflicts.
 import { assert } from '../base/assert.ts';
 import { SystemError } from '../base/errors.ts';
 import { rangeOf } from '../base/ranges.ts';
@@ -130,7 +130,7 @@ export function foldRows(
   }
 }
 
-/** Clears `share` of the tables with reducer `replace`, before the deltas of a clock are added. Returns their rows. */
+/** Zeroes `share` of each table with reducer `replace`, before a clock's deltas are added. Returns the zeroed rows. */
 export function forget(
   { arena }: FoldPlace,
   tables: readonly TablePlan[],

@@ -43,7 +43,7 @@ const missingClocksMax = 8;
 
 /**
  * Default policy of the library's models on several hosts. An exchange between hosts takes as long as several clocks,
- * so several clocks are exchanged together. With more hosts a read misses more updates, so the staleness is lowered.
+ * so each exchange covers several clocks. With more hosts a read misses more updates, so the staleness is lowered.
  * This keeps objectives as good as with staleness 1.
  */
 export function policyOfHosts({ consistency, staleness }: Policy, hosts: number): Policy {

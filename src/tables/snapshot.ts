@@ -70,7 +70,7 @@ function takeSparse(arena: Arena, kernels: Kernels, room: Room, table: TablePlan
   return directory;
 }
 
-/** `inPlace`: whole tables need no copy, unless read in another order. `roomOf`: allocates a table's copies. */
+/** With `inPlace`, whole tables are read without a copy, except `sorted` ones. `roomOf` allocates a table's copies. */
 export function openSnapshots(
   arena: Arena,
   kernels: Kernels,

@@ -1,4 +1,4 @@
-// The types that the files of this folder share: a table as declared and as laid out, and the place of a fold.
+// Types shared within this folder: a table's declaration, its memory layout, and the memory and kernels of a fold.
 import type { Policy } from './freshness.ts';
 import type { Prng } from '../base/prng.ts';
 import type { Arena } from '../memory/arena.ts';
@@ -105,8 +105,8 @@ export type CachePlan = {
  * - `replace`: the sum of a clock's deltas replaces the whole table: rows without deltas become 0. For programs
  *   without `schedule` whose tables all have staleness 0. A clock that changes nothing leaves the table as it is.
  *
- * Each row of each inc is reduced as one delta. Except in bulk-synchronous runs, another host sums its incs to a row
- * between two sends into one delta. A row of zeros is skipped.
+ * Each row of each inc is reduced as one delta. Unless the run is bulk-synchronous, incs from another host arrive
+ * summed: one delta per row and send. A row of zeros is skipped.
  */
 export type Reducer =
   | 'nonnegative'

@@ -59,8 +59,8 @@ export type TableView = {
 
 export type MutableView = TableView & {
   /**
-   * Points the view at `readable` rows to read, and at the log to write. `list` is the address of these rows' numbers
-   * (i32); without it they are the first rows of the table.
+   * Makes the view read from `at` and write to `log`. `readable` is the number of rows at `at`. `list` is the address
+   * of their row numbers (i32); without it they are the first rows of the table.
    */
   point(at: number, log: DeltaLog, readable: number, list?: number): void;
   /** Refuses all further changes: the push has returned. */

@@ -27,7 +27,7 @@ export class ReceiveWindow {
   get ack(): number {
     return this.#nextSeq - 1;
   }
-  /** The sender may send packets up to this many bytes, counted from the start. */
+  /** Flow-control limit: the total number of bytes that the sender may send since the session began. */
   get credit(): number {
     return this.#consumedBytes + this.#windowBytes;
   }

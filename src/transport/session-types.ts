@@ -67,7 +67,7 @@ export type SessionInput =
 
 export type SessionOutput =
   | { readonly kind: 'write'; readonly frame: Frame }
-  /** Header and payload as in Network.packet; `bytes` is for `consumed`. */
+  /** Header and payload as in Network.packet; pass `bytes` back in the `consumed` input. */
   | { readonly kind: 'deliver'; readonly packet: Packet; readonly bytes: number }
   | { readonly kind: 'room' }
   /** Open a connection now, and answer with connected or disconnected. */

@@ -29,7 +29,7 @@ type Phase = 'down' | 'greeting' | 'up' | 'left' | 'lost' | 'closed';
 
 const none = new Uint8Array(0);
 const ended: ReadonlySet<Phase> = new Set(['left', 'lost', 'closed'] as const);
-/** An acknowledgement is sent after 1/16 of the peer's soft limit, if no data frame carried one. */
+/** A separate acknowledgement is sent once the unacknowledged bytes reach 1/16 of the peer's soft limit. */
 const ACK_SHARE = 16;
 
 export class Session {
@@ -157,7 +157,7 @@ export class Session {
       const rule = `at most ${this.#config.hardBytes} bytes may wait for rank ${this.#config.peer}`;
       throw new SystemError('ERR_LIMIT', `${rule}, got ${after}: ask hasRoom, and wait for room`);
     }
-    // An idle link makes no progress, so its time limit starts with this packet.
+    // On an idle link, the resend timer starts with this packet rather than with the last acknowledgement.
     if (this.#queue.inFlight === 0) this.#resentAtMs = this.#nowMs;
     this.#queue.push('packet', bytes, payload);
     if (this.#queue.bytes > this.#config.softBytes) this.#full = true;
@@ -316,7 +316,7 @@ export class Session {
     this.#write('gap', first);
   }
 
-  /** Acknowledges when enough has arrived, or when there is room again. */
+  /** Counts consumed bytes, and sends an acknowledgement with new credit once `#ackBytes` are unacknowledged. */
   #settle(bytes: number): void {
     this.#owedBytes += bytes;
     if (this.#owedBytes >= this.#ackBytes) this.#write('ack');

@@ -11,7 +11,7 @@ const [pathField, folderField] = [1, 2];
 
 type Entry = { readonly path: string; readonly folder: number };
 
-/** Folders or files of version 5: the form of each field, then the entries. */
+/** Reads a folder or file table of DWARF 5: first the form of each field, then the entries. */
 function entriesIn(reader: Reader, sections: Sections): Entry[] {
   const fields = Array.from({ length: reader.byte() }, () => [
     reader.unsigned(),
@@ -25,7 +25,7 @@ function entriesIn(reader: Reader, sections: Sections): Entry[] {
   });
 }
 
-/** Folders and files before version 5, where the lists leave out the first folder and file. */
+/** Reads the folder and file tables of DWARF before version 5, which omit entry 0. */
 function earlierFiles(reader: Reader): { folders: string[]; files: Entry[] } {
   const folders = [''];
   for (let path = textIn(reader); path !== ''; path = textIn(reader)) folders.push(path);

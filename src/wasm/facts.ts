@@ -5,7 +5,7 @@ import type { Event } from './trace.ts';
 
 /** The minimum work that the result of a call, or of a step, requires. */
 export type Work = {
-  /** Bytes read and written, each once. */
+  /** Bytes read plus bytes written; repeated accesses count once. */
   readonly bytes: number;
   /** Floating-point operations. */
   readonly operations: number;
@@ -42,7 +42,7 @@ export type Access = {
   /** Stride in bytes, if it is mostly constant. */
   readonly distance: number | undefined;
   /**
-   * Set if each pass of the loop repeats the previous pass's random addresses with a small shift: that shift in bytes.
+   * Shift in bytes, if each pass of the loop repeats the previous pass's random addresses with a small shift.
    */
   readonly beside?: number | undefined;
 };

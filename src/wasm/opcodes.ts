@@ -9,7 +9,7 @@ export const letterCodes = { i: 0x7f, I: 0x7e, f: 0x7d, F: 0x7c, v: 0x7b } as co
 
 export type Opcode = {
   readonly name: string;
-  /** Undefined if it depends on the function: calls, branches, locals, blocks. */
+  /** Operand types. Undefined if they depend on the function, as for calls, branches, locals and blocks. */
   readonly takes: readonly Letter[] | undefined;
   readonly gives: readonly Letter[];
   /** The immediates that follow the opcode: see `numbersOf` in module.ts. */

@@ -1,5 +1,5 @@
-// Calls a kernel many times with the same arguments, from WebAssembly. The overhead of a call from JavaScript equals a
-// kernel's time for a thousand numbers.
+// Calls a kernel many times with the same arguments, from WebAssembly. A call from JavaScript costs as much time as a
+// kernel needs to process a thousand numbers.
 //
 //   (func $repeat (param $times i32)
 //     (loop (call $kernel <arguments>) (drop) (br_if 0 (local.tee $times (i32.sub … 1)))))

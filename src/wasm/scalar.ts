@@ -14,7 +14,7 @@ import { vectorStep, type Operand } from './vector-steps.ts';
 /** An entry of the tracked stack: the type of a scalar that is on the real stack, or a vector held in locals. */
 type Entry = Vector | Exclude<Letter, 'v'>;
 type Lanes = Exclude<Vector, { constant: DataView }>;
-/** A vector that a block returns is left in `landing`. */
+/** An open block. If its result is a vector, `landing` has the locals that receive the lanes. */
 type Block = {
   readonly height: number;
   readonly gives: readonly Letter[];
@@ -117,7 +117,7 @@ class Lowering {
     else this.#give(opcode.gives);
   }
 
-  /** True if the code is reachable again, which only the end of the enclosing block can cause. */
+  /** Steps through unreachable code. Returns true at the enclosing block's `end` or `else`, where it stops. */
   #wakes(name: string): boolean {
     if (name === 'end' && this.#dead! > 0) this.#dead! -= 1;
     else if (name === 'end' || (name === 'else' && this.#dead === 0)) {

@@ -131,7 +131,7 @@ class Walk {
     this.#locals = meeting(meeting(this.#locals, block.after), block.before);
   }
 
-  /** Takes a step; returns the operands of instructions that compute or write. */
+  /** Analyses one instruction. Returns its operands if it computes or writes. */
   step(instruction: Instruction): readonly Value[] {
     const { opcode, numbers, at } = instruction;
     const { name, takes, gives } = opcode;

@@ -1,5 +1,5 @@
-// Records the memory accesses of a kernel: a copy of it writes every access, and every stretch of code that it
-// enters, as records { site, address } to a buffer.
+// Traces a kernel with an instrumented copy. The copy writes a record { site, address } to a buffer for every memory
+// access, and for every basic block that it enters.
 import { signed, unsigned } from './bytes.ts';
 import { withBodies, type Body, type Instruction, type Module } from './module.ts';
 import { letterCodes, type Letter } from './opcodes.ts';
@@ -31,14 +31,14 @@ const local = (verb: 'get' | 'set' | 'tee', index: number) => [
   ...unsigned(index),
 ];
 
-/** A buffer of records after a counter; `records` is a power of 2, and the last ones are kept. */
+/** A counter, followed by a ring buffer that keeps the latest records. Its capacity, `records`, is a power of 2. */
 type Buffer = {
   readonly at: number;
   readonly records: number;
   /** Number of records after which a call traps, in case it loops forever. Infinity disables the trap. */
   readonly most?: number;
 };
-/** Default of `most`: the copy takes some nanoseconds for each record. */
+/** Default of `most`. A record takes a few nanoseconds, so an endless loop traps after some seconds. */
 const mostRecords = 2 ** 30;
 const recordsAt = 64;
 export const traceBytes = (records: number): number => recordsAt + 8 * records;

@@ -33,7 +33,7 @@ const ofOthers = (name: string) =>
   /^run\.(json|lock)|^events(-\d+)?\.jsonl$|^events\.out\.tfevents/.test(name);
 
 type RunLogOptions = {
-  /** As the user named it. */
+  /** Path of the run's folder, as the user gave it. */
   readonly directory: string;
   readonly facts: RunFacts;
   /** Rank of this host, if each writes its own log. */

@@ -50,7 +50,7 @@ function progressScalars(values: Scalars): Scalars {
   return Object.fromEntries(Object.entries(values).filter(([name]) => !isCount(name, values)));
 }
 
-/** The step of a report: passes, values of λ, or else clocks. */
+/** TensorBoard's step for a report: the pass, else the index of the λ value, else the clock. */
 function stepOf(values: Scalars, clock: number): number {
   const counted = ['pass', 'value'].find((name) => isCount(name, values));
   return counted === undefined ? clock : values[counted]!;
@@ -71,7 +71,7 @@ function statusScalars({ rank, atMs, workers, staleness, memoryBytes }: HostStat
 export class EventRecords {
   #startedSeconds = 0;
   #speaker = 0;
-  /** Passes, if the model counts them. */
+  /** Step of the latest progress report: see `stepOf`. */
   #step = 0;
 
   of(line: LogLine): readonly Buffer[] {

@@ -81,7 +81,7 @@ function levelLine(axes: Pick<Lines, 'x' | 'y'>, level?: Level): string {
     Place,
   ];
   const [[start, y], [end]] = [plot.placeOf(from), plot.placeOf(to)];
-  // Curves fall to the right: they leave room above the end of the line, and below its beginning.
+  // Curves fall from left to right, so the label fits above the line's right end or below its left end.
   const place =
     level.side === 'above'
       ? { x: end, y: y - 5, 'text-anchor': 'end' }

@@ -55,7 +55,7 @@ function seriesOf(seen: readonly Seen[], least: number, against: Against): reado
 const factor = (spread: Spread) =>
   spreadText(spread, (value) => (Number.isFinite(value) ? value.toFixed(2) : 'never'));
 
-/** Largest share of bsp's time or clocks that essp may need. */
+/** The claim holds if essp's time and clocks, relative to bsp, are within these limits. */
 const most = { time: { stalls: 0.8, calm: 1.05 }, clocks: { stalls: 1.1, calm: 1.1 } } as const;
 
 function findingOf({ id }: Against, calm: Compared, stalls: Compared): Omit<Drawn, 'charts'> {

@@ -42,7 +42,7 @@ function draw(extent: Extent, results: Results): Drawn {
   const sizes = sizesOf(extent);
   const secondsOf = (scene: Scene, consistency: string, hosts: number, seed: number) =>
     policyIn(results.of(runOf(extent, scene, hosts, seed)), consistency).seconds;
-  // Without stalls, two hosts are twice as fast as one: they hardly wait.
+  // Estimates the time of one host as twice the time of two hosts: without stalls, two hosts hardly wait.
   const unit = 2 * secondsOf(scenes[0], 'bsp', sizes[0]!, extent.seeds[0]!);
   const series = scenes.map((scene) =>
     policies.map(({ name, consistency, look }): Series => {

@@ -10,7 +10,7 @@ import { reachedAt } from './reached.ts';
 import { scenes, type Scene } from './simulated.ts';
 import { optimumOf, optimumRun, trainingsOf, type Training } from './trainings.ts';
 
-/** Clocks that reads may lag: the default of four hosts. */
+/** Staleness bound in clocks: the default for four hosts. */
 const staleness = 2;
 /** Ratios of message latency to push time (1 ms), each with its value for --latency. */
 const prices = [
@@ -22,7 +22,7 @@ const prices = [
 ] as const;
 type Price = (typeof prices)[number];
 const pricesOf = ({ quick }: Extent) => (quick ? prices.slice(1, 4) : prices);
-/** One map per training without stalls. Only the first also gets one with stalls: their cost varies little by model. */
+/** Each training gets a map without stalls. One map with stalls is enough: stalls cost all models about the same. */
 const mapsOf = (extent: Extent) => {
   const [calm, stalls] = scenes;
   const trainings = trainingsOf(extent);
@@ -74,7 +74,7 @@ function measuredOf(extent: Extent, results: Results, training: Training) {
   const runs = realSeeds(extent).map((seed) => {
     const [one, bsp, essp] = realRuns(extent, training, seed).map((run) => doneOf(results.of(run)));
     const pushMs = (1000 * one!.seconds.train) / (2 * bsp!.clocks);
-    // A clock of bsp waits for a message to the owners of rows, and for one back.
+    // Each bsp clock waits for one round trip to the owners of the rows, so a message takes half of the wait.
     const messageMs = Math.max(0, (1000 * bsp!.seconds.train) / bsp!.clocks - pushMs) / 2;
     return { pushMs, messageMs, share: essp!.seconds.train / bsp!.seconds.train };
   });

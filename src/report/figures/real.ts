@@ -10,7 +10,7 @@ const policies = [
   { name: 'ssp, s = 8', options: 'ssp --staleness 8', look: 1 },
   { name: 'essp, s = 8', options: 'essp --staleness 8', look: 2 },
 ] as const satisfies readonly { name: string; options: string; look: Look }[];
-/** Largest share of bsp's time, and largest difference between objectives. */
+/** Limits for the claim: essp's time relative to bsp, and the relative difference between final objectives. */
 const most = { time: 0.95, apart: 0.01 } as const;
 type Company = NonNullable<Run['timed']>;
 
@@ -41,7 +41,7 @@ function draw(extent: Extent, results: Results): Drawn {
   const series = seen.map(({ name, look, runs }) => {
     return { name, look, values: runs.map((own) => own.map((run) => run.seconds.train)) };
   });
-  /** Time as a share of the time of bsp, which is first. */
+  /** A policy's time relative to bsp, which is `series[0]`. */
   const share = (policy: number, at: number) =>
     spreadOf(seeds.map((_, i) => series[policy]!.values[at]![i]! / series[0]!.values[at]![i]!));
   const [alone, asking] = [share(2, 0), share(1, 0)];

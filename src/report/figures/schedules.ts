@@ -45,7 +45,7 @@ const timedOf = (extent: Extent, seed: number, schedule: Schedule): Run => ({
   timed: 'alone',
 });
 
-/** A static schedule has no random numbers: all seeds give the same. */
+/** A static schedule is deterministic, so one seed is enough. */
 const seedsOf = ({ seeds }: Extent, schedule: Schedule) =>
   schedule === 'static' ? seeds.slice(0, 1) : seeds;
 
@@ -63,8 +63,8 @@ function crowded(extent: Extent, seed: number, how: keyof typeof crowds): Run {
 }
 
 /**
- * The gap at each certificate, in per cent: for the current model, not for the best so far. A certificate looks at
- * every variable, so it counts as an update of each.
+ * The duality gap in per cent against the updates, for the current model rather than the best so far. Computing the gap
+ * reads every variable, so it counts as one update per variable.
  */
 function courseOf(results: Results, run: Run): readonly Point[] {
   const lines = results.of(run);

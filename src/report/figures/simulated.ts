@@ -23,7 +23,7 @@ export const policies = [
   { name: `essp, s = ${staleness}`, consistency: 'essp', look: 2 },
 ] as const satisfies readonly { name: string; consistency: string; look: Look }[];
 
-/** A training under these policies. */
+/** The run that simulates one training under bsp, ssp and essp. */
 export function simulation(extent: Extent, scene: Scene, seed: number): Run {
   return {
     args: [

@@ -1,5 +1,5 @@
-// Topics by rotation: many parts sample at the same time, each with a copy of the topic totals that the others
-// change meanwhile. With one part it is the exact sampler (Lee et al. 2014).
+// Topic sampling with a rotation schedule (Lee et al. 2014). Many parts are sampled in parallel, each with a stale copy
+// of the topic totals. With one part the sampler is exact.
 import { lineChart, type Series } from '../chart/lines.ts';
 import { linear, logarithmic } from '../../base/chart/scale.ts';
 import { seedsText, words, type Drawn, type Extent, type Figure } from '../figure.ts';

@@ -1,4 +1,4 @@
-// Trainings whose optimum is known. Steps and passes are the same for all policies, and suit bsp.
+// Trainings whose optimum is known. All policies use the same step sizes and passes, chosen to suit bsp.
 import { words, type Extent } from '../figure.ts';
 import { doneOf, type Results, type Run } from '../run.ts';
 

@@ -146,7 +146,7 @@ export function namesFor(
   );
 }
 
-/** Bytes of a kept part that belong at `at`, and are repeated until `filled` bytes are written. */
+/** Destination of a saved part: its bytes are copied to `at`, and repeated until `filled` bytes are written. */
 export type Target = Omit<HeldBytes, 'whole'> & { readonly filled: number };
 
 /**

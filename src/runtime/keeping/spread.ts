@@ -1,4 +1,4 @@
-// Stores spread state within a small state by concatenating its pieces. All pieces are on this host at that time.
+// Stores spread state in a small checkpoint by concatenating its pieces. All pieces are on this host at that time.
 import type { Arena } from '../../memory/arena.ts';
 import type { Kept } from '../../program/passes.ts';
 import type { RunPlan } from '../plan.ts';

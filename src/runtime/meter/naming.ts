@@ -1,5 +1,5 @@
-// Rate-limits the lookup of which thread a wait is for. The lookup takes longer than a short wait, so it is held to a
-// small share of the time. Pure.
+// Rate-limits lookups of the thread that is being waited for. A lookup takes longer than a short wait, so lookups may
+// use only a small share of the time. Pure.
 
 const share = 0.002;
 /** Cap on the measured cost of a lookup: a longer time means that the thread was paused. */

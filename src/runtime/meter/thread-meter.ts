@@ -64,7 +64,7 @@ const causes: Readonly<Record<Activity, Cause>> = {
   waitingForWork: 'waiting',
 };
 
-/** Default cause for each role: time counts for it when no other activity is reported. */
+/** Default cause by thread role: time is attributed to this cause when the thread reports no other activity. */
 const natures: Readonly<Record<ThreadRole, Cause>> = {
   worker: 'other',
   scheduler: 'other',
@@ -148,7 +148,7 @@ function openLane(
     for (const pause of sampler.turn(now.nowMs)) sheet.paused(pause);
   };
   let steps = 0;
-  /** Most steps have the cause that is already current. */
+  /** Like `enter`, but cheaper: while the cause stays the same, it records only one step in `stepsEach`. */
   const step = (cause: Cause) => {
     steps += 1;
     if (cause !== sheet.cause || steps % stepsEach === 0) enter(cause);
@@ -167,7 +167,7 @@ function openLane(
     enter,
     step,
     rest,
-    /** Ends the sampling; the sheet stays open. */
+    /** Stops sampling stacks. The time sheet keeps counting. */
     end(): Samples {
       clearInterval(resting);
       enter(nature);

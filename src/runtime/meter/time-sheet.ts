@@ -24,7 +24,7 @@ const seenMs = 0.5;
 /** Name of a wait whose cause is not known yet. */
 export const unnamed = '';
 
-/** Causes that garbage collection may have interrupted. Loading is not one of them: its intervals are recorded. */
+/** Causes that garbage collection may have interrupted. Pauses in loading are matched by time instead: see `paused`. */
 const allocating: readonly Cause[] = ['other', 'scheduling', 'folding', 'mailbox', 'starting'];
 
 type Stretch = { fromMs: number; toMs: number };

@@ -1,4 +1,4 @@
-// What a host records of a run: only the facts that can differ between runs of the same job.
+// A host's record of a run. It holds only the facts that can differ between runs of the same job.
 import { SystemError } from '../../base/errors.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { AnyProgram } from '../../program/program.ts';

@@ -1,5 +1,5 @@
-// Order in which threads held the table lock: each thread writes its number, one byte, at the next ticket while it
-// holds the lock. Readers may hold the lock together; their order among themselves does not matter.
+// Records the order in which threads hold the table lock. While a thread holds it, the thread appends its number to a
+// buffer as one byte, a "ticket". Readers may hold the lock together; their order among themselves does not matter.
 import type { Arena } from '../../memory/arena.ts';
 import { controlIndex, controlLine } from '../../memory/layout.ts';
 import type { TableLock } from '../../tables/lock.ts';

@@ -29,7 +29,7 @@ export function openChanges(
       sharing.shareFolded(own);
       own.clear();
     },
-    /** Folds the deltas of the first `workers`, in their order. */
+    /** Folds the deltas of workers 0 … workers − 1, in that order. */
     foldWorkers(workers: number, clock: number): void {
       exclusively(() => {
         for (let worker = 0; worker < workers; worker++) {

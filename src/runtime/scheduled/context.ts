@@ -143,7 +143,7 @@ export function openScheduleContext(stage: Stage, clocks: Clocks) {
     foldOwn,
     /** Calls the program's `schedule` for the next work items. */
     schedule: () => within(() => atOnce(program.schedule?.(ctx), 'schedule')),
-    /** Bytes that all hosts must have before the next work. */
+    /** Takes the shared bytes that all hosts must receive before the next work items are sent. */
     shared: () => sharing.take(),
     /** Folds the deltas of the workers that reported, in worker order, and pulls. */
     pull(reports: readonly Heard[]): void {

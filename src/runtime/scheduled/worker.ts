@@ -1,4 +1,4 @@
-// A worker of a scheduled program, step by step: it waits for work, pushes, and reports.
+// A worker's loop in a scheduled program, as a generator: it waits for work, pushes, and reports.
 import { assert } from '../../base/assert.ts';
 import { ringAt } from '../../memory/layout.ts';
 import { longSender, receiver, type Assignment, type Said } from '../messages.ts';

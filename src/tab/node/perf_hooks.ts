@@ -1,4 +1,4 @@
-/** Nothing else runs on the thread of a training. */
+/** A stub that reports no delay, since nothing else runs on the training's thread. */
 export const monitorEventLoopDelay = () => ({
   enable: () => undefined,
   disable: () => undefined,

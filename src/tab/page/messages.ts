@@ -35,7 +35,7 @@ export type Outcome = {
   readonly isGuess: boolean;
   /** True if the class labels could also be treated as numbers. */
   readonly mayBeNumbers: boolean;
-  /** Heading of the cards. */
+  /** Heading above the cards in `decides`. */
   readonly about: string;
   /** HTML with a card for each important column. */
   readonly decides: string;

@@ -96,7 +96,7 @@ async function train(host: JobHost, table: Table, hooks: JobHooks): Promise<Foun
   return { ...done, ...found[0]! };
 }
 
-/** Accuracies, or errors as shares of the larger one. */
+/** Bar lengths for the model and the plain guess: their accuracies, or their errors divided by the larger error. */
 function barsOf(report: Report | undefined): Outcome['bars'] {
   if (report === undefined) return [0, 0];
   if (report.kind === 'classes') return [report.accuracy, report.guess.accuracy];

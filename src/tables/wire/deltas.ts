@@ -61,7 +61,7 @@ export function* markedRows(
     const out = touched + 4 * found;
     found += place.kernels.marks_list(n, from, wanted, clear, marks + from, out);
     from += n;
-    // Short lists would make short sections.
+    // Keep collecting until the list is half full, to avoid many small payload sections.
     if (found < listRows / 2 && from < range.last) continue;
     if (found > 0) yield { list: touched, count: found };
     found = 0;

@@ -76,7 +76,7 @@ function addColumns(values: Values, part: Part, source: { at: number; from: numb
   if (bad >= 0) throw notFinite(table, part.row, clock);
 }
 
-/** Adds the values to the rows of `set`. The values are for `count` rows of the table, from `first` on. */
+/** Adds the values of rows first … first + count − 1 to the table, but only for the rows that are in `set`. */
 function addRange(values: Values, first: number, count: number, set: WrittenRows): void {
   const last = first + count;
   for (const range of set.ranges) {
@@ -180,7 +180,7 @@ function meets(
   return false;
 }
 
-/** Adds the deltas of a payload, but only to rows that were set. */
+/** Adds the deltas of a payload, but only to rows that were just overwritten. */
 export function addReplay(
   place: FoldPlace,
   payload: Uint8Array,
@@ -216,7 +216,7 @@ export function addReplay(
   }
 }
 
-/** Adds the accumulator's rows, but only to rows that were set. */
+/** Adds the accumulator's rows, but only to rows that were just overwritten. */
 export function addAccumulated(
   place: FoldPlace,
   table: TablePlan,

@@ -57,7 +57,7 @@ function copyRows(place: FoldPlace, source: Source, rows: Rows, out: number): vo
   keepResidual(place, source, rows);
 }
 
-/** Returns the rounding errors of the entries of `rows` to the accumulator. */
+/** Adds the rounding errors of the entries of `rows` back into the accumulator. */
 function returnEntries(
   place: FoldPlace,
   source: Source,

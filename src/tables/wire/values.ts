@@ -20,7 +20,7 @@ export function packValues(
   return writer.finish();
 }
 
-/** Packs a record of listed rows, in their order, since a row may be listed twice. */
+/** Packs a `rows` record. The order of its rows is kept, since a row may be listed twice. */
 function packRowsRecord(
   writer: Writer,
   table: TablePlan,
@@ -39,7 +39,7 @@ function packRowsRecord(
     const source = { table: { ...table, at }, encoding: encodings.full };
     for (let from = 0; from < found;) {
       if (rowBytes + SLACK_BYTES > limits.wireBytes) {
-        // packWideRow addresses by row number, so the table's base is shifted to put that row on its values.
+        // packWideRow addresses by row number, so shift the table's base until `row` points at the record's values.
         const { i32 } = writer.place.arena;
         const row = i32[rows / 4 + from] ?? 0;
         const pick = i32[picks / 4 + from] ?? 0;
@@ -133,7 +133,7 @@ function openEntryRun(writer: Writer) {
   };
 }
 
-/** Combines consecutive records of one dense row each in one section: a section for each takes five times as long. */
+/** Packs consecutive single-row dense records into one section: separate sections take five times as long. */
 function openRowRun(writer: Writer) {
   const { arena, kernels } = writer.place;
   const { counts } = stageOf(writer.place);
@@ -153,7 +153,7 @@ function openRowRun(writer: Writer) {
   };
   return {
     flush,
-    /** True for a record of one row that fits into a payload, and of whose values most are not 0. */
+    /** True if the record has a single row that fits into a payload and is at least half nonzero. */
     takes({ columns, rowBytes }: TablePlan, { kind, count, values }: DeltaRecord): boolean {
       if (kind !== recordKind.range || count !== 1) return false;
       if (4 + rowBytes + SLACK_BYTES > limits.wireBytes) return false;

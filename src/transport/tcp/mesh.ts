@@ -198,7 +198,7 @@ class TcpMesh implements Mesh {
   readonly #peers: readonly (Peer | undefined)[];
   readonly #timer: NodeJS.Timeout;
   #listener: NetworkListener | undefined;
-  /** Events that came before there was a listener. Credit limits their number. */
+  /** Events that arrived before a listener was attached. Flow control limits their number. */
   #early: ((listener: NetworkListener) => void)[] = [];
   #closing: Promise<void> | undefined;
 
@@ -313,7 +313,7 @@ class TcpMesh implements Mesh {
     const peer = this.#peers[join.rank];
     const { repeats } = this.#joining;
     const no = (reason: string) => {
-      // While this host closes, its run has already reported the reason.
+      // Not logged while this host is closing: its run has already reported the reason.
       if (this.#closing === undefined)
         repeats.say(`refused rank ${join.rank} from ${connection.remoteHost}: ${reason}`);
       refuse(reason);

@@ -32,7 +32,7 @@ export class Peer {
   readonly #failures: Repeats;
   #connection: Connection | undefined;
   #giveUp: (() => void) | undefined;
-  /** Outputs are carried out in order, also if a listener sends during a delivery. */
+  /** Queue of the session's outputs. It keeps them in order even if a listener sends during a delivery. */
   #outputs: SessionOutput[] = [];
   #carryingOut = false;
   #onClosed: (() => void) | undefined;

@@ -17,7 +17,7 @@ export type RunRecord = Holder & {
   readonly data: readonly string[];
   readonly out: string | null;
   readonly hosts: number;
-  /** Address of its page. */
+  /** URL of the run's dashboard. */
   readonly page: string | null;
   readonly state: string;
   readonly seconds: number;

@@ -39,7 +39,7 @@ export const rowsOf = (runs: readonly ReadonlyMap<string, string>[]): readonly R
 export const differing = (runs: readonly ReadonlyMap<string, string>[]): readonly Row[] =>
   rowsOf(runs).filter(({ values }) => new Set(values).size > 1);
 
-/** Settings that differ. A missing option shows as `default` if all runs have one model, and is otherwise left out. */
+/** Settings that differ. A missing option shows as `default`; if the runs' models differ, its row is left out. */
 export function differencesOf(runs: readonly Named[]) {
   const all = runs.map(({ run }) => settingsOf(run.begin));
   const isOneModel = new Set(all.map((own) => own.get('model'))).size === 1;

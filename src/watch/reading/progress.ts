@@ -16,8 +16,8 @@ export function numbersOf(values: Readonly<Record<string, unknown>>): Progress {
 const isWhole = (value: number | undefined) => Number.isSafeInteger(value) && value! >= 0;
 
 /**
- * True if `name` is a progress counter, not a metric: passes and their rows, or values of λ. These names count only if
- * `pass` or `value` is a whole number, since a user's program may use them for results.
+ * True if `name` is a progress counter, not a metric: passes and their rows, or values of λ. A user's program may
+ * use the same names for results, so they are counters only if `pass` or `value` is a whole number.
  */
 export function isCount(name: string, values: Progress): boolean {
   if (['pass', 'passes', 'rows'].includes(name)) return isWhole(values['pass']);

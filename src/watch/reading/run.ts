@@ -133,7 +133,7 @@ export class Run {
       case 'log':
         return this.#note({ at, rank, kind: 'log', text: line.line });
       case 'restart':
-        // The counts of all hosts begin anew.
+        // After a restart, the counters of all hosts start from 0.
         for (const one of this.#hosts.values()) delete one.status;
         this.restarts = { count: line.restart, at, text: line.text };
         return this.#note({ at, rank, kind: 'warning', text: line.text });

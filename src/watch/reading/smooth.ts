@@ -2,7 +2,7 @@
 type Point = readonly [x: number, y: number];
 
 const leastPoints = 20;
-/** A curve is noisy if its total variation is more than this times its height. */
+/** A curve is noisy if its total variation, Σ|Δy|, is at least this multiple of its range of y. */
 const noisy = 4;
 /** Width of the moving average, as a share of all points. */
 const part = 1 / 12;

@@ -31,7 +31,7 @@ export class Backlog {
     while (this.#characters > limits.pageBacklogBytes && this.#shrink());
   }
 
-  /** Texts in order. */
+  /** All buffered lines as text, in their original order. */
   texts(): readonly string[] {
     const curves = [...this.#curves.values()].flatMap(({ items }) => items);
     return [...curves, ...this.#said].sort((a, b) => a.place - b.place).map(({ text }) => text);
