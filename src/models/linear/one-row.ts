@@ -70,7 +70,7 @@ export function openLine(
     }
     for (let k = 0; k < width; k++) scores[k]! += start[k] ?? 0;
     if (loss !== undefined) return [predictedBy({ loss }, scores[0]!, row[exposure])];
-    // With two classes only the second may have weights.
+    // A two-class model may store weights for the second class only.
     return classes.length > 0 && width === 1 ? [0, scores[0]!] : scores;
   };
 }

@@ -41,7 +41,7 @@ export function lassoState(stored: Stored): void {
 
 export function svmState(stored: Stored): void {
   const [columns, classes] = [columnsOf(stored), classesOf(stored)];
-  // With two classes, only one has weights, unless the classes share a margin.
+  // Two classes need only one weight column, except with Crammer–Singer (`together`).
   const width = classes === 2 && !stored.flag('together') ? 1 : classes;
   const isKernel = stored.fact('kernel') === 'rbf';
   const rows = isKernel ? stored.count('landmarks', 1) : columns;

@@ -98,7 +98,7 @@ function allNames(
   from: Request['from'],
 ): Pick<NeighboursFacts, 'names'> {
   const known = from === undefined ? [] : (from.facts as NeighboursFacts).names;
-  // A part with one row is a file name, which may itself contain a newline.
+  // Do not split a part with a single row: it may be a file name that contains a newline.
   const own = (ids?.parts ?? []).flatMap((part) =>
     part.rows === 1 ? [part.lines] : part.lines.split('\n'),
   );
@@ -123,7 +123,7 @@ async function keepRows(
   const found = await judge(session, data, placed, asked);
   const best = bestOf(found);
   const { accuracy, rmse = 0 } = found[best]!;
-  // Without other rows a single row cannot be predicted, and its error counts as 0.
+  // Leave-one-out is impossible with a single row, so the error then counts as 0.
   const error = accuracy === undefined ? rmse ** 2 : 1 - accuracy;
   return {
     run: placed.run,

@@ -35,7 +35,7 @@ function distancesOf(own: Float32Array, { points, starts, columns }: Points) {
     let i = 0;
     for (let at = starts[point]!; ; at++) {
       const column = at < starts[point + 1]! ? columns[at]! : length;
-      // Columns that are 0 in both are skipped: they add nothing.
+      // Skip columns that are 0 in both the row and the point: they add nothing.
       for (; filled[i]! <= column; i++) {
         if (filled[i]! < column) sum = withSquare(sum, own[filled[i]!]!);
       }

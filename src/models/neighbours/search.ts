@@ -46,7 +46,7 @@ type Scales = {
   readonly scales?: number;
 };
 
-/** The boolean columns. They are scaled by √2, to match a one-hot category, where a mismatch differs in two columns. */
+/** The boolean columns. They are scaled by √2, so that a mismatch counts as much as in a one-hot category. */
 const truthColumns = ({ schema }: Samples): readonly number[] =>
   schema?.features.flatMap(({ kind, to }) => (kind === 'truth' ? [to] : [])) ?? [];
 
@@ -157,7 +157,7 @@ function placeWeights(
 
 type Placing = {
   readonly scaling: Scaling;
-  /** The model whose points come first, and number of these points. */
+  /** `from`: the warm-start model, whose points come first. `before`: its number of points. */
   readonly from: TrainedModel | undefined;
   readonly before: number;
 };
@@ -330,7 +330,7 @@ export async function nearestAccuracy(
   return found['accuracy'] ?? 0;
 }
 
-/** Number of nearest rows whose mean distance is reported, and number of them that are named. */
+/** The mean distance is reported over `near` neighbours, and the closest `named` of them are listed by name. */
 const [near, named] = [10, 5];
 
 /**

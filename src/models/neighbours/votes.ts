@@ -2,5 +2,5 @@
 export const votes = ['nearer', 'equal'] as const;
 export type Votes = (typeof votes)[number];
 
-/** With `nearer`: votes that all classes share, in addition to the votes of rows. */
+/** Smoothing for `nearer`: an extra fraction of a vote, which all classes share. */
 export const sharedVotes = 0.2;

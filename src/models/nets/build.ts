@@ -11,7 +11,7 @@ import { around, inside, type Window } from './windows.ts';
 
 type Shape = {
   readonly features: number;
-  /** Shape of the columns as an image; when absent, all columns are one pixel. */
+  /** Image shape of the input. If absent, the columns are the channels of a single pixel. */
   readonly image?: ImageShape;
   readonly items: readonly Item[];
   readonly outputs: number;
@@ -51,7 +51,7 @@ function look(
 function dense(growing: Growing, here: Here, how: Own): Here {
   const { width, height, channels } = here.image;
   const { from } = here;
-  // Pixels of an image are padded to 16 bytes.
+  // Pixels are padded to 16 bytes. A dense layer cannot skip that padding, so use a convolution over the whole image.
   if (from >= 0 && width * height > 1 && channels % 4 > 0) {
     const whole = inside(here, { across: width, down: height, stride: 1 });
     return look(growing, { kind: 'conv', from }, whole, how);

@@ -131,7 +131,7 @@ export function begin(working: Working, pass: number): void {
   const { seen } = ctx.state;
   if (pass > 0 && patience > 0) {
     settle(working, pass);
-    // With AdaRevision the weights stay: its tables would scale the difference like a gradient.
+    // AdaRevision cannot restore the best weights: its tables would scale the difference like a gradient.
     if (ctx.state.idle === pass && ctx.options.optimizer !== 'adarevision') restore(working);
   } else if (pass > 0 && seen.rows > 0 && working.partition === 0) {
     ctx.report({ pass, passes, loss: seen.loss / seen.rows });

@@ -56,7 +56,7 @@ export function crewOf(setup: Division, partition: number, together: boolean): C
   return { index: 0, number: host, member: partition - first, members: last - first, rows };
 }
 
-/** Rows of a layer's weights that a member updates: a multiple of the rows that are packed together. */
+/** The range of a layer's weight rows that a member updates, aligned to `packedRows`. */
 export function weightsOf({ member, members }: Crew, inputs: number): Range {
   const { first, last } = rangeOf(Math.ceil(inputs / packedRows), members, member);
   return { first: first * packedRows, last: Math.min(inputs, last * packedRows) };

@@ -15,7 +15,7 @@ export type Item = {
       readonly across: number;
       readonly down: number;
       readonly stride: number;
-      /** True if windows stay inside the image. */
+      /** True if windows stay inside the image, without padding. */
       readonly inside: boolean;
     }
   | { readonly kind: 'residual'; readonly units: number; readonly stride: number }

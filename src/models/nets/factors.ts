@@ -6,7 +6,7 @@
 // and for a batch of few rows these factors have fewer numbers than G (sufficient factors: Xie et al. 2015). Then
 // hosts exchange the factors instead of gradients, in a table with slots for each host. Every host has the whole
 // layer: it computes the gradients of all hosts from their factors, and keeps an optimizer state for each host. The
-// weights are therefore the same as if gradients were exchanged; in lock-step runs bit by bit.
+// weights are therefore the same as if gradients were exchanged, and bit-identical in lock-step runs.
 //
 //   slot of a step     head │ a │ D │ moments │ tail       parts padded to 1 KiB; `ring` slots for each host
 //

@@ -52,7 +52,7 @@ type Request = TrainRequest<Samples, Values>;
 /** The settings in which dnn and cnn differ. */
 export type Design = {
   readonly name: string;
-  /** The hidden layers, and the shape of the columns. */
+  /** The hidden layers, and the image shape of the input. */
   readonly shape: Pick<NetFacts, 'hidden' | 'layers' | 'image'>;
   /** Data augmentation: random shifts and flips of images. */
   readonly motion?: Motion;

@@ -16,7 +16,7 @@ export type Layer = {
   readonly kind: 'dense' | 'conv' | 'max' | 'mean' | 'own';
   /** Index of the layer whose output is this one's input; −1 for the data's columns. */
   readonly from: number;
-  /** Number of inputs of a unit, each with a row of weights; 0: the layer has no weights. */
+  /** Inputs per unit, which is also the number of weight rows. 0 for a layer without weights. */
   readonly inputs: number;
   readonly units: number;
   /** A sample's output has one row per pixel. `rowBytes` is the size of such a row, and of a row of the table. */

@@ -11,7 +11,7 @@ export type Groups = {
   readonly rowBytes: number;
 };
 
-/** Weight of a step's moments in the running mean of moments. */
+/** Momentum of the running mean and variance: the weight of the current step. */
 const fresh = 0.1;
 
 /** to ← the gradients of the shifts β and gains γ, summed over the groups. */
@@ -27,8 +27,8 @@ export function addGains(
 }
 
 /**
- * Adds the change of the running moments to `to`; each of `crews` gradients contributes its share. The variance
- * within a group of n values is on average (n − 1) / n of the variance of all rows, which is corrected.
+ * Adds the change of the running moments to `to`; each of `crews` gradients contributes its share. Applies Bessel's
+ * correction: the variance within a group of n values is on average (n − 1) / n of the variance of all rows.
  */
 export function addRunning(
   kernels: Kernels,

@@ -65,7 +65,7 @@ function lookAt(graph: Graph, layer: Layer, image: string, tensors: readonly Net
   const { across, down, stride, left, top, width, height, image: from } = window!;
   const how = { kernel_shape: [down, across], strides: [stride, stride] };
   if (kind !== 'conv') return node(kind === 'max' ? 'MaxPool' : 'AveragePool', [image], { how });
-  // Padding up to the end of the last window.
+  // Bottom and right padding: just enough for the last window to fit.
   const below = Math.max(0, (height - 1) * stride + down - from.height - top);
   const beside = Math.max(0, (width - 1) * stride + across - from.width - left);
   const [weights, bias] = tensors;

@@ -32,7 +32,7 @@ export function commonBuffers(
     { name: `${side}Part`, bytes: sizeOf(setup, side) * 4 },
     { name: `${side}Starts`, bytes: (grid + 1) * 4 },
   ]);
-  // A range of rows, and their ids: laid.ts.
+  // Buffer size for one range of rows, which laid.ts reorders by id.
   const laidBytes = Math.min(limits.savedBytes, Math.max(users, items) * options.rank * 4);
   return [
     ...perSide,

@@ -131,7 +131,7 @@ export function* learnChoices(
 /** The phases for sgd, which visits the ratings block by block in its grid. */
 export const gridChoicePhases = {
   ...choicePhases,
-  /** Adds the ratings of a block to the rows of a side. Then its items go to the host that needs them next. */
+  /** Adds a block's ratings to the user or item rows. Then sends the block's items to the host that needs them next. */
   choose(
     ctx: MfContext,
     block: number,

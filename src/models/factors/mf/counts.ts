@@ -15,7 +15,7 @@ export async function packCounts({ host }: Session, at: number, items: number): 
 async function unpack(name: string, text: string, size: number): Promise<Buffer> {
   const bytes = await promisify(inflate)(Buffer.from(text, 'base64'), {
     maxOutputLength: size + 1,
-    // A single chunk needs no second copy. zlib's smallest has 64 bytes.
+    // Inflate into a single chunk, which avoids a copy. zlib's minimum chunk size is 64 bytes.
     chunkSize: Math.max(size + 1, 64),
   }).catch(() => undefined);
   if (bytes?.length === size) return bytes;

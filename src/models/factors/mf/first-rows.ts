@@ -111,7 +111,7 @@ function sumItems(ctx: MfContext, b: number): void {
   ctx.pass(sumsPlace, b, workerNear(ctx, grid, users.last < grid ? users.last : b));
 }
 
-/** Address of the biases of item part b. Every host has all item biases, in `itemPart`, which is free by then. */
+/** Address of the biases of item part b. Every host keeps all item biases in the buffer `itemPart`, which is reused. */
 const biasesOf = (ctx: MfContext, b: number): number =>
   ctx.buffer('itemPart') + partRange(ctx, 'item', b).first * 4;
 

@@ -175,7 +175,7 @@ export function spreadOfRatings(ctx: Buffers & { readonly data: Dataset }) {
 export const lambdaFor = ({ lambda, relative }: MfOptions, deviation: number): number =>
   lambda * (relative.lambda ? deviation : 1);
 
-/** Usual distances between star ratings. Bit i of a chunk's mask: all its ratings are minimum + ratingSteps[i]·k. */
+/** Common step sizes of star ratings. A chunk's mask has bit i set if all ratings are minimum + ratingSteps[i]·k. */
 export const ratingSteps = [1, 0.5, 0.25, 0.1] as const;
 
 /** Address of the {scale, base} that decodes quantised ratings; 0 if the grid has f32 ratings. */

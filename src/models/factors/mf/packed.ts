@@ -114,7 +114,7 @@ function* someOf(arena: Arena, tensor: Tensor, only: readonly number[]): ReturnT
   }
 }
 
-/** Yields all rows of a tensor in files, a window at a time. Each window overwrites the window before. */
+/** Yields the rows of an on-disk tensor, a window at a time. All windows share one buffer. */
 function* filedRuns(arena: Arena, tensor: FiledTensor): ReturnType<typeof runsOf> {
   const { readRows } = openRows(tensor);
   let at = 0;

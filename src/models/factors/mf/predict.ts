@@ -42,7 +42,7 @@ export function predictRatings(
 /** `kept`: predictions are stored, 4 bytes each; otherwise there are only the sums. */
 type MfPredictOptions = { readonly scorer: Scorer; readonly kept: boolean };
 
-/** Ratings of one kernel call: about a millisecond. */
+/** Ratings per kernel call: about a millisecond of work. */
 const chunkRatings = 32_768;
 
 export const mfPredict = defineProgram<MfPredictOptions, PartitionWork, RatingReader>({

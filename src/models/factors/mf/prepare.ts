@@ -159,7 +159,7 @@ export function* orderSides(
   { grid, seeds, each, itemsMax = Infinity }: Order,
 ): Walk<void> {
   const run: Run<typeof commonPhases> = runPhase;
-  // This buffer is free for now: the workers' counts are summed up, and parts are not marked yet.
+  // Reuse this buffer as scratch: the workers' counts are already summed, and the parts are not marked yet.
   const counted = ctx.buffer('workerCounts');
   const orders = { user: counted, item: counted + sizeOf(ctx, 'user') * 4 };
   for (const side of sides) {
@@ -183,7 +183,7 @@ export function* orderSides(
       const { first, last } = partRange(ctx, side, part);
       return last - first;
     });
-    // If few items have most of the ratings, parts are cut by their numbers of items rather than of ratings.
+    // If a few items have most of the ratings, balance the parts by item count instead of rating count.
     if (side === 'item' && Math.max(...sizes) > itemsMax) {
       cut(4 * Math.ceil(ratingsOf(ctx).count / size));
     }

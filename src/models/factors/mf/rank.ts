@@ -58,7 +58,7 @@ function eachLiked(ctx: MfContext, part: number, each: (user: number, item: numb
   });
 }
 
-/** The liked items of about `most` users of the part, in the order of the users. */
+/** Samples about `most` users of the part, and maps each to their liked items, in user order. */
 function likedOf(ctx: MfContext, part: number, most: number): ReadonlyMap<number, Set<number>> {
   const users = new Set<number>();
   eachLiked(ctx, part, (user) => users.add(user));

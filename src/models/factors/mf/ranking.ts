@@ -76,7 +76,7 @@ type Offer = {
   readonly itemRows: number;
   readonly rowBytes: number;
   readonly popular: Int32Array;
-  /** Work memory of `offerBytes`. */
+  /** Address of scratch memory; `offerBytes` gives its size. */
   readonly work: number;
   poll(): void;
 };

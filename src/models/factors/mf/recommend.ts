@@ -34,7 +34,7 @@ import { predictRatings, type Scorer } from './predict.ts';
 import { call } from '../../call.ts';
 
 type MfRecommendOptions = {
-  /** Packed rows whose products rank the items, and those whose products predict ratings. */
+  /** Packed factor rows: `ranking` for ranking the items, `ratings` for predicting ratings. */
   readonly ranking: Pick<Scorer, 'rowBytes' | 'users' | 'items'>;
   readonly ratings: Scorer;
   /** Number of items. */
@@ -56,7 +56,7 @@ const priorMin = 5;
 /** Bytes of a list that mf_top writes: `top` items as i32, then their scores as f32. */
 const foundBytes = (top: number) => top * 8;
 
-/** The first `count` items of such a list. */
+/** Reads the first `count` items of a list that mf_top wrote. */
 const foundAt = ({ i32, f32 }: Arena, at: number, top: number, count: number): Recommended[] =>
   Array.from({ length: count }, (_, i) => ({
     item: i32[at / 4 + i]!,
@@ -86,7 +86,7 @@ function search(
   arena.i32[counts / 4 + k] = count;
 }
 
-/** Predicts the ratings of the list of `users[k]`. `item`: address of row indices to use instead of the list's. */
+/** Predicts ratings for the items recommended to `users[k]`. `item`: address of row indices that override theirs. */
 function rate(
   tools: Tools,
   { size, ratings, top, users }: MfRecommendOptions,
@@ -137,7 +137,7 @@ async function rareItems(session: Session, trained: TrainedModel, least: number)
   return { marks, counts };
 }
 
-/** Number of users whose mean represents an average user, if rows are in files. */
+/** Number of users sampled to compute the average user, if the rows are on disk. */
 const averagedUsers = 10_000;
 
 /** The user rows to average, contiguous in memory: all of them, or an evenly spaced sample if they are on disk. */

@@ -107,7 +107,7 @@ export function savedRows(
 }
 
 const pageBytes = 4096;
-/** Pages between two polls. */
+/** Number of pages touched between two calls of `poll`. */
 const pagesAtOnce = 1024;
 
 /**

@@ -15,7 +15,7 @@ import { largestIndices } from '../../../base/floats.ts';
 type Parts = Pick<Samples, 'columns' | 'columnNames' | 'base'> & {
   /** Address of rank × columns f32. */
   readonly parts: number;
-  /** Share of each part in the sum of all numbers. */
+  /** Each part's share of the sum of all values. */
   readonly shares: readonly number[];
 };
 
@@ -47,7 +47,7 @@ function largest(arena: Arena, parts: Parts, part: number, count: number) {
 
 const usual = { show: 20, words: 10 };
 
-/** True for tables with columns that are not words of texts. */
+/** True if the table has at least one feature that is not text. */
 const isOfColumns = ({ schema }: Pick<Samples, 'schema'>) =>
   schema?.features.some(({ kind }) => kind !== 'words') === true;
 

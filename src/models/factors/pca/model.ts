@@ -46,7 +46,7 @@ const options = {
 
 type Request = TrainRequest<Samples, ValuesOf<typeof options>>;
 
-/** `usual`: default number of components. `sharedMost`: the number assumed in memory estimates if a share is given. */
+/** Component counts: the default (`usual`), and the count that memory estimates assume for a share of the variance. */
 const [usual, sharedMost] = [10, 100];
 
 /** Writes the column scales and means to the arena, and computes the total variance. */

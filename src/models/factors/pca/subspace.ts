@@ -267,7 +267,7 @@ export const subspaceProgram = mapRows({
         const explained = values.slice(0, k).reduce((a, b) => a + b, 0);
         ctx.report({ pass: state.pass, gap, explained });
         if (!(gap > options.tolerance) || state.pass >= options.passes || ctx.ending) return true;
-        // Converged vectors need no more passes over the rows. Other residuals fill up the width of the block.
+        // Unconverged wanted vectors go into the next block first. Other residuals pad the block to its full width.
         const wanted = open.filter((t) => t < k && shareOf(t) > options.tolerance);
         const next = [...wanted, ...open.filter((t) => !wanted.includes(t))];
         next.length = Math.min(next.length, widthFor(wanted.length));

@@ -56,7 +56,7 @@ export type PhasesOptions = Lambdas & {
   readonly certifyEvery: number;
   /** Measures the correlations of all pairs in flight (audit.ts). */
   readonly audit: boolean;
-  /** Addresses of the weights and the intercept that the solve of a single λ starts from, f32. */
+  /** Addresses of the warm-start weights and intercept (f32), for training with a single λ. */
   readonly from?: FirstWeights;
 };
 
@@ -134,7 +134,7 @@ export function phasesBuffers(setup: Setup<PhasesOptions>): readonly BufferSpec[
     { name: 'gradient', bytes: each },
     { name: 'weights', bytes: each },
     { name: 'classWeights', bytes: 16 },
-    // The returned model, a coefficient for each column and the intercept: in f64 as `out`, in f32 as `coefficients`.
+    // The result: one coefficient per column, then the intercept. `out` holds it in f64, `coefficients` in f32.
     { name: 'out', bytes: each + 8 },
     { name: 'coefficients', bytes: variables * 4 + 16 },
     { name: 'results', bytes: results.rowBytes },

@@ -20,7 +20,7 @@ export type Problem = {
   mean: number;
   /** Mean weight of a row. */
   rowWeight: number;
-  /** t, which is added to all scores: the intercept, less what the means of the columns contribute. */
+  /** Offset t, added to all scores: the intercept minus the contribution of the column means. */
   offset: number;
   /** Damping: multiplies the curvatures, which shortens the steps. It starts at 1, and grows after overshooting. */
   caution: number;

@@ -257,7 +257,7 @@ function* conclude(solve: Solve): Flow<PhaseWork, boolean> {
   const { updates } = counts;
   trace.write(ctx, { ...counts, objective: solve.best, gap }, row);
   counts.certificates += 1;
-  // The objective of the current point is reported, too, if an earlier point was better.
+  // If the current objective is worse than the best one, report both.
   const latest = solve.last > solve.best && Number.isFinite(solve.last) && { latest: solve.last };
   ctx.report({ updates, objective: solve.best, ...latest, gap });
   if (solve.diverged && damping && takeCare(problem, 4)) yield* startAgain(solve);

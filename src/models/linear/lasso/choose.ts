@@ -64,7 +64,7 @@ export function createChooser(kind: ScheduleKind, columns: number, seed: number)
       (i32[lane.at('slotOf') / 4 + variable] ?? 0) < 0 &&
       (f64[lane.at('penaltyFactors') / 8 + variable] ?? 0) > 0;
     const picked = new Set<number>();
-    // A pass over all variables finds every variable without a slot.
+    // Stop after one pass over all variables: it finds every variable that has no slot.
     for (let tried = 0; picked.size < want && tried < columns;) {
       const phase = schedule.next(prng);
       if (phase === undefined) break;

@@ -17,7 +17,7 @@ import type { Phases } from './solver-state.ts';
 import { perform, wholeOwn } from './work.ts';
 
 export type FoldPlaces = {
-  /** For each fold and λ, `foldLine` bytes: Σ squared errors, number of rows, gap as a share of the wanted gap; f64. */
+  /** Address of one record per fold and λ (`foldLine` bytes, f64): Σ squared errors, row count, gap / target gap. */
   readonly errors: number;
   /** Address of the `results` buffer, which holds the λ values and their count. */
   readonly results: number;

@@ -18,7 +18,7 @@ export type Solved = {
   readonly passes: number;
   /** True if the solver converged at every λ. */
   readonly converged: boolean;
-  /** The tolerance is a share of this number. */
+  /** The tolerance on the gap is relative to this value. */
   readonly gapScale: number;
   readonly stalled?: Stall;
   /** Byte offset of the coefficients, f32. */

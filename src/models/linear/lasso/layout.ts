@@ -23,7 +23,7 @@ export type LassoOptions = Lambdas & {
   readonly standardize: boolean;
   /** The solver ends when gap ≤ tolerance · ‖y‖²/2n. */
   readonly tolerance: number;
-  /** Largest number of blocks for one λ. */
+  /** Maximum number of block solves per λ. */
   readonly passes: number;
   readonly schedule: ScheduleKind;
   /** Largest number of variables in a working set. The second moments of all its pairs are kept. */
@@ -81,7 +81,7 @@ export function factsOf({ arena }: Pick<Lane, 'arena'>, results: number, index: 
 /** Bytes of the results of one fold at one λ. */
 export const foldLine = 24;
 
-/** The sizes that the memory of a lane follows from. */
+/** The sizes that determine a lane's memory layout. */
 export type Shape = {
   readonly rows: number;
   readonly columns: number;
@@ -215,7 +215,7 @@ export function laneSizes(shape: Shape) {
     opened: openers * placesBytes,
     // The columns that sweeps go over.
     packed: shape.packed,
-    // Sums of the Gram matrix over the turns in which a file is read.
+    // Running sums of the Gram matrix, while partitions are read from the file in batches.
     gramSums: openers === 0 ? 0 : gramSumsBytes(slots, Math.min(slots, gramNewMax)),
     // Work space of `solveBlock`.
     block: blockBytes(slots),
@@ -236,7 +236,7 @@ export const bufferName = (vector: string): string => storedNames[vector] ?? vec
 /** The program's buffers: the lane of the whole data, the labels, which all lanes share, and the results. */
 export function lassoBuffers(setup: Setup<LassoOptions>): readonly BufferSpec[] {
   const shape = shapeOf(setup);
-  // Most solves need no sweeps: for columns in memory, the first sweep allocates the packed ones.
+  // For in-memory data, the packed columns are allocated lazily by the first sweep: most solves need no sweeps.
   const sizes = Object.entries(laneSizes({ ...shape, packed: shape.openers && shape.packed }));
   const { folds } = setup.options;
   const lambdas = lambdasMax(setup.options);

@@ -43,7 +43,7 @@ import { canShareColumns, haveSharedColumns, solveShared } from './shared.ts';
 import { lossesNeed } from '../logistic/solve.ts';
 
 const defaultTolerance = 1e-6;
-/** Largest number of blocks for one λ. */
+/** Maximum number of block solves per λ. */
 const passesMax = 1000;
 
 /** Number of partitions for the solver. On several hosts, partitions are distributed to the workers. */
@@ -115,7 +115,7 @@ function tellOfEnd(
   if (values.length <= path) return;
   const errors = values.map(({ error = Infinity }) => error);
   if (errors.indexOf(Math.min(...errors)) < errors.length - 1) return;
-  // The continued path went down to the square of the ratio; the proposal goes ten times further.
+  // The extended path ended at pathRatio². Suggest a tenth of that.
   const next = Number((pathRatio ** 2 / 10).toPrecision(1));
   session.warn(
     `the best λ is the smallest that was tried: --path-ratio ${next} tries smaller ones`,
@@ -192,7 +192,7 @@ async function balanced(session: Session, data: Samples, { alpha, lambda }: Lass
   return alpha / (alpha + (1 - alpha) / spread);
 }
 
-/** The default λ suits an RMSE near the labels' standard deviation. λ is reduced if their ratio is at most this. */
+/** λ is reduced if RMSE / (standard deviation of the labels) is at most this. The default λ suits a ratio near 1. */
 const smallError = 0.5;
 /** Another training is worthwhile if the error has fallen to this share of the previous one, or lower. */
 const worthwhile = 0.8;
@@ -221,7 +221,7 @@ async function solveByErrors(
     const error = Number(Math.sqrt(Math.max(0, 1 - r2)).toPrecision(3));
     if (error > smallError || error > worthwhile * before || error === 0) break;
     arena.release(mark);
-    // Each training starts from 0. From the last weights, rows on disk and in memory would give different last bits.
+    // Each training starts from 0. With a warm start, on-disk and in-memory rows would give different last bits.
     const lambda = (chosen.lambda * error) / before;
     solved = await solveJointly(session, request, { ...options, lambda });
     before = error;
@@ -284,7 +284,7 @@ function needs(sketched: Sketched, given: LassoValues & { loss?: string }): numb
   if (data.spill !== undefined) {
     return buffers + filedBytes(data, { partitions, workers: threads, hosts: oneHost(threads) });
   }
-  // Sparse columns are kept by row as well, and the directory of the rows twice.
+  // Sparse columns also have a row-major copy, and the row directory is stored twice.
   const { rows, columns, storage } = data;
   const isSparse = storage === 'csr';
   const known = isSparse ? 8 * rows + 12 * columns * partitions : 0;

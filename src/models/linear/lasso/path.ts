@@ -37,7 +37,7 @@ type State = {
   solver: Standing;
 };
 
-/** The caller's part of a job. */
+/** The memory and callbacks that the caller supplies for a job. */
 export type Job = {
   readonly lane: Lane;
   /** The lane with masked rows, for folds; it has the same memory. */

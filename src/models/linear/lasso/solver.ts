@@ -44,7 +44,7 @@ const blockShare = 0.1;
 const dampingFirst = 1e-3;
 /** If the gap is less than this multiple of the wanted one, the next block is probably the last. */
 const nearEnd = 100;
-/** If more than this share of the columns survives, reading all columns in order is faster than reading listed ones. */
+/** If more than this share of the columns survives screening, scanning all columns is faster than using the list. */
 const listedMost = 0.5;
 
 /** Starts at β = 0: computes the columns' means and scales, the mean of the labels and the first gradient. */
@@ -111,7 +111,7 @@ type Certificate = {
   readonly objective: number;
   readonly gap: number;
   readonly nonzeros: number;
-  /** The largest |g|/ω; `s`: λ₁ divided by it, at most 1. */
+  /** `most`: the largest |g|/ω. `s`: min(1, λ₁ / most). */
   readonly most: number;
   readonly s: number;
   /** Σ ω|u| */
@@ -167,8 +167,8 @@ type Aim = { readonly gap: number; readonly ones: number; readonly most: number 
 
 /**
  * Returns the largest violation of optimality, in units of ω, that leaves a gap of at most `gap`. A violation v lowers
- * the dual by about v Σ ω|u|. With an L2 penalty, its conjugate gives a second estimate: v²/2λ₂ per variable. While
- * nearly all variables are 0, the first gives no bound, so the violation need only fall well below its previous value.
+ * the dual by about v Σ ω|u|. An L2 penalty's conjugate gives a second estimate: v²/2λ₂ per variable. The first
+ * estimate is useless while nearly all variables are 0. Then the violation need only fall well below its last value.
  */
 function blockTolerance({ used }: Solver, { l1, l2 }: Penalty, { gap, ones, most }: Aim): number {
   const byRidge = Math.sqrt((2 * l2 * gap) / Math.max(1, used));
@@ -228,7 +228,7 @@ function block(
     outU: u,
     outUnits: units,
   });
-  // With coefficients near 0 the formula allows almost any violation, so the violation must also halve.
+  // With coefficients near 0, `blockTolerance` allows almost any violation. So also require the violation to halve.
   const worst = kernels.block_violation(used, g, u, slotL1, units);
   const tolerance = Math.min(blockTolerance(solver, { l1, l2 }, aim), worst / 2);
   const own = { count: used, stride: shape.slots, G: lane.at('gram'), work: lane.at('block') };

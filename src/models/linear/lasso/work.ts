@@ -32,7 +32,10 @@ import {
 
 /** Steps that all workers carry out together. */
 export type LassoPhase =
-  /** Sets the residuals to the labels, masks the rows of `fold` (−1: none), and sums labels and columns. `open`: builds columns first. */
+  /**
+   * Sets the residuals to the labels, masks the rows of `fold` (−1: none), and sums labels and columns. With `open`,
+   * builds the columns first.
+   */
   | { readonly kind: 'start'; readonly fold: number; readonly open: boolean }
   /** Writes the columns into a file. */
   | { readonly kind: 'write' }
@@ -116,7 +119,7 @@ export function perform(lane: Lane, phase: LassoPhase, own: Own): void {
   }
 }
 
-/** Number of turns until each partition of a host has been in memory once. */
+/** Number of batches ("turns") needed to load each of a host's partitions once. */
 export const turnsOf = ({ partitions, openers }: Lane['shape']): number =>
   Math.ceil(partitions / openers);
 
@@ -140,7 +143,7 @@ function writeColumns(lane: Lane, { host, index }: Own): void {
   }
 }
 
-/** Reads the columns of the slots for the partition that this worker has in a turn. */
+/** Reads the working set's columns from disk, for this worker's partition in the given turn. */
 function readPartition(
   lane: Lane,
   { base, count, turn }: LassoPhase & { readonly kind: 'read' },

@@ -17,8 +17,8 @@ import { turnsOf } from './work.ts';
  */
 const growth = { share: 1 / 2, least: 128 } as const;
 /**
- * Slots of zero variables become free only if nonzero variables take at most this share of all slots. With more of
- * them, a block costs more than sweeps do.
+ * Slots of zero variables are freed only if nonzero variables take at most this share of all slots. Above this share,
+ * solving a block costs more than sweeps do.
  */
 const keptMost = 0.5;
 

@@ -1,7 +1,7 @@
 // logistic: binary logistic regression with L1, L2 or both (elastic net), dense and sparse.
 //
 //   objective   `formula` below
-//   gap         (objective − dual) / objective: its distance from the optimum is at most this share
+//   gap         (objective − dual) / objective: an upper bound on the relative distance from the optimum
 //   solver      src/models/linear/logistic/solver/program.ts
 //   warm start  weights and intercept, for one λ; a path begins at its first λ, where weights are 0
 import { SystemError } from '../../../base/errors.ts';

@@ -39,7 +39,7 @@ function cutOf(world: World, data: Samples, { alpha, isSpread = false }: Kind): 
   return world.size > 1 || isSpread || isLight ? partitionsFor(world) : lanesOf(data);
 }
 
-/** True if a new run splits its vectors by partition. With L1, one host is faster without (block.ts, cycles.ts). */
+/** True if a new run splits its vectors by partition. With L1 on one host, unsplit is faster (block.ts, cycles.ts). */
 function spreads(
   { hosts, partitions }: Readonly<Record<'hosts' | 'partitions', number>>,
   data: Samples,
@@ -49,7 +49,7 @@ function spreads(
   if (alpha > 0) return areShared(hosts, data) && schedule === 'dynamic';
   // mlr and svm have solvers of their own for whole vectors.
   if (classes !== undefined || isMargin(loss)) return true;
-  // Spreading takes more clocks. It pays where the whole vectors of all partitions would be larger than the rows.
+  // Spreading takes more clocks. It pays off if full-length vectors per partition would take more memory than the data.
   return data.columns >= columnsMin || 2 * partitions * data.columns > data.nonzeros;
 }
 

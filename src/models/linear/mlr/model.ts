@@ -49,7 +49,7 @@ type Asked = TrainRequest<Samples, ValuesOf<typeof mlrOptions>>;
 type Values = ValuesOf<typeof mlrOptions> & { readonly lambda: number };
 type Request = TrainRequest<Samples, Values>;
 
-/** Partitions of wide data on one host: each needs a copy of the weights now and then. */
+/** Number of partitions for wide data on one host. It is small, since each partition needs a copy of the weights. */
 const widePartitions = 2;
 /** Largest number of lanes of a dual ascent: more can use more threads, but need more passes. Measured in bench/. */
 const batchLanes = 2;
@@ -58,7 +58,7 @@ const batchLanes = 2;
 function packWeights({ host }: Session, data: Samples, at: number, intercept: boolean) {
   const { features, classes, rowBytes } = mlrShape(data, intercept);
   const packed = classes * 4;
-  // Copies forwards, never ahead of its source: a row is read before it is overwritten.
+  // Safe in place: the copy runs forwards, so each row is read before it is overwritten.
   host.kernels.rows_repack(features, packed, rowBytes, packed, at, at);
   return { weights: at, intercept: at + features * rowBytes };
 }

@@ -7,7 +7,7 @@ export type MlrShape = {
   readonly features: number;
   readonly classes: number;
   readonly intercept: boolean;
-  /** features, and 1 more for the intercept. */
+  /** Number of features, plus 1 if there is an intercept. */
   readonly rows: number;
   readonly rowBytes: number;
 };

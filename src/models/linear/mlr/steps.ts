@@ -21,7 +21,7 @@ export type StepOptions = {
 const stepBytes = 16;
 /** Number of columns to process before yielding to the event loop. */
 const turnColumns = 1 << 18;
-/** First step length on rows of mean square 1. Measured: much shorter ones learn too little in 10 passes. */
+/** Initial learning rate for rows of mean square 1. Measured: much lower rates learn too little in 10 passes. */
 const normalRate = 40;
 /** A column that varies less than this share of its mean is constant as far as f32 can tell. */
 const constantShare = 1e-6;
@@ -32,12 +32,12 @@ const decayMax = 0.5;
 
 type Column = {
   readonly mean: number;
-  /** Mean square of the column's centred values, and of the values of all rows. */
+  /** Mean squares of the column. If it is not centred, `spread` averages over its nonzeros, `square` over all rows. */
   readonly spread: number;
   readonly square: number;
 };
 
-/** Columns that are mostly 0 are not centred, and scaled by their nonzero values. */
+/** A column's mean and scale. A column that is mostly 0 is not centred, and its scale comes from its nonzero values. */
 function columnOf(moments: ColumnMoments, column: number, rows: number, centred: boolean): Column {
   const [count, squares] = [moments.count(column), moments.squares(column)];
   if (count === 0) return { mean: 0, spread: 0, square: 0 };

@@ -122,7 +122,7 @@ function solveActive(ctx: Tools, active: Active, tolerance: number): number {
     const matrix = { G, l1, l2, g, u, d: direction, work: vectors };
     updates +=
       count * call(ctx, 'block_newton', { ...matrix, count, stride, steps: limit, share: 1e-3 });
-    // If many signs change, the support is not known yet: then few steps are enough.
+    // If many signs change, the set of nonzero variables has not settled yet, so a few steps are enough.
     const moved = call(ctx, 'block_line', { ...matrix, count, stride });
     limit = moved === 1 ? Math.min(2 * limit, steps.most) : steps.first;
     if (kernels.block_violation(count, g, u, l1, units) <= tolerance) break;

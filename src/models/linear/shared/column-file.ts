@@ -14,7 +14,7 @@ import type { Context } from '../../../program/program.ts';
 
 /** Memory of one thread for columns that it reads from a file. */
 export type Room = {
-  /** The numbers 0, 1, …: a list of all columns of the room; i32. */
+  /** Address of the i32 sequence 0, 1, …, which serves as the list of all columns in this buffer. */
   readonly numbers: number;
   /** First entry of each sparse column, and the end of the last one; i32. */
   readonly starts: number;

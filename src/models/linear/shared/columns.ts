@@ -26,12 +26,12 @@ const buckets = 1024;
 export const columnsScratchBytes = buckets * 4;
 /** Rows of one kernel call while columns are built. */
 const chunkRows = 4096;
-/** Entries of one kernel call: about a millisecond. */
+/** Entries per kernel call: about a millisecond of work. */
 const chunkEntries = 1 << 19;
 /** Maximum bytes read from the file at once, unless a single column is larger. */
 export const pieceBytes = 1 << 20;
 
-/** Largest number of rows in a partition: a vector over them is half of a core's cache of 1 MB. */
+/** Maximum rows per partition: a vector with one f64 per row then fills half of a core's 1 MB cache. */
 const partitionRowsMax = 1 << 16;
 
 /**
@@ -75,7 +75,7 @@ type Source = {
   readonly rows: number;
   /** For dense rows, every chunk but the last has a multiple of 16 rows. */
   readonly chunks: RowChunks;
-  /** Memory for the entries, or x. */
+  /** Returns the address of memory for the sparse entries, or for the dense matrix x. */
   entriesAt(bytes: number): number;
 };
 

@@ -34,7 +34,7 @@ function changeOf(feature: FeatureColumn | undefined, { mean, deviation }: Momen
   return [`${valueText(feature, size)} more`, size] as const;
 }
 
-/** The columns that add the most and the least. */
+/** The columns with the highest and the lowest weight. */
 function endsOf({ weightOf }: Opened, columns: readonly number[]) {
   const order = columns.toSorted((a, b) => weightOf(b) - weightOf(a));
   return [order[0]!, order.at(-1)] as const;

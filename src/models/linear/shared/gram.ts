@@ -31,7 +31,7 @@ export type NewSlots = { readonly base: number; readonly count: number };
 export const placesBytes = 32;
 /** Minimum and maximum rows of G per kernel call. More rows reuse more of the data that the call packs or caches. */
 const [fewRows, manyRows] = [16, 64];
-/** Multiply-adds of a call that takes some tenths of a second; a thread can only be stopped between calls. */
+/** Budget of multiply-adds per kernel call, a few tenths of a second: a thread can only be stopped between calls. */
 const callMost = 2 ** 29;
 /** Maximum number of new slots per call: dense products keep the sums of each in scratch. */
 export const gramNewMax = 1024;
@@ -103,7 +103,7 @@ export function compactColumns(
 }
 
 export type GramRows = NewSlots & {
-  /** The lines of this host's partitions, and how many. */
+  /** Address and count of this host's entries in the table of column addresses, one per partition. */
   readonly places: number;
   readonly partitions: number;
   /** Address of an i32 array that points to each partition's row weights (f64). 0 if all weights are 1. */

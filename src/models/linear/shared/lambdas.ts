@@ -24,7 +24,7 @@ export const pathOptions = {
   pathRatio: number('last λ of a path as a share of λmax', { default: 0.01, above: 0, max: 1 }),
 };
 
-/** Message for a path that is given a model to continue from. */
+/** Message that explains why a λ path ignores a warm-start model. */
 export const pathBeginsAnew =
   'a λ path begins at its largest λ, where all weights are 0: those of the given model do not count';
 

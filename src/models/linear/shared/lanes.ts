@@ -3,10 +3,10 @@
 
 /** σ′ = lanes is always safe. If the copies are merged often, this fraction of it is enough (measured). */
 const careful = 0.75;
-/** Rounds of a pass for each lane beyond the first; number of rows that make a round worth its merge. */
+/** Rounds per pass: `perLane` for each extra lane, up to `most`. A merge pays off from `rows` rows per lane on. */
 const rounds = { perLane: 4, most: 32, rows: 1024 } as const;
 
-/** Number of times that the copies are merged in a pass, and σ′, the damping of each lane because of the others. */
+/** Returns the number of merges per pass, and σ′, which damps each lane's steps to allow for the other lanes. */
 export function meetings(rows: number, lanes: number): { rounds: number; sigma: number } {
   const worth = Math.floor(rows / (lanes * rounds.rows));
   return {

@@ -75,7 +75,7 @@ export type Opened = {
   /** See `Estimate`. */
   readonly errors: readonly number[];
   readonly means: ArrayLike<number>;
-  /** Change of the explained score by one unit of a column, for small changes. */
+  /** Derivative of the explained score with respect to a column. */
   weightOf(column: number): number;
   /** The mean score of typical rows after a change. */
   meanAfter(change: Change): number;

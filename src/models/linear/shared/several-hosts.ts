@@ -1,4 +1,4 @@
-// Decides whether the vectors over the columns are spread over the hosts (spread.ts). They are for wide sparse rows.
+// Decides whether the per-column vectors are spread over the hosts (spread.ts). Spreading suits wide sparse rows.
 // Columns with large values, such as raw counts or standardized rare columns, need other solvers.
 import { together } from '../../../base/together.ts';
 import type { Samples } from '../../../data/dataset.ts';
@@ -16,9 +16,9 @@ export const hostsOf = ({ world, keeping }: Session): number => keeping?.hosts ?
 export const wasSpread = ({ keeping }: Session): boolean | undefined =>
   keeping?.next?.parts.some((name) => name.split(' ')[0] === ownPieces);
 
-/** Entries per column: with fewer, vectors over the columns take more memory than the rows. */
+/** With fewer entries per column than this, the per-column vectors take more memory than the rows. */
 const entriesMax = 12;
-/** Number of columns whose whole vectors take more than 100 MB on each host. */
+/** From this many columns on, full-length vectors take more than 100 MB on each host. */
 export const columnsMin = 1 << 20;
 /**
  * Up to this many rows, the solution fits into a block (../logistic/solver/block.ts): L1 selects no more columns than
@@ -35,8 +35,8 @@ export const areShared = (hosts: number, { rows, columns, nonzeros }: Samples): 
   hosts > 1 && nonzeros < entriesMax * columns && (columns >= columnsMin || rows <= rowsMax);
 
 /**
- * One partition, and so one host, for wide data that is not large. The solvers of mlr, svm and svr for several hosts take
- * three to ten times the processor time of theirs for one.
+ * Returns one partition, and so one host, for wide data that is not large. The multi-host solvers of mlr, svm and svr
+ * take three to ten times as much CPU time as the single-host solvers.
  */
 export const oneHostFor = (data: Samples, hosts: number): number | undefined =>
   hosts > 1 && canSpread(data) && data.nonzeros < large.entries ? 1 : undefined;

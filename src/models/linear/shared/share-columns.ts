@@ -40,7 +40,7 @@ export function spreadBuffers({ data, partitions }: Pick<Setup<unknown>, 'data' 
   };
 }
 
-/** Entries of one kernel call: about a millisecond. */
+/** Entries per kernel call: about a millisecond of work. */
 const chunkEntries = 1 << 19;
 
 /** Calls `use` for each run of entries that are contiguous in memory. */

@@ -30,12 +30,12 @@ type Link = {
    */
   readonly seen: number;
   readonly out: number | undefined;
-  /** Address of the sums over the rows of `of`, and bytes from one vector of sums to the next. */
+  /** `sums`: address of the sums over the rows of partition `of`. `every`: byte stride between vectors of sums. */
   readonly sums: number;
   readonly every: number;
 };
 
-/** Sums to send to partition `to` on another host: from the address `from` to the offset `first` of its `given`. */
+/** Sums for partition `to` on another host. `from`: source address. `first`: target offset in its piece `given`. */
 type Gift = {
   readonly to: number;
   readonly from: number;
@@ -147,7 +147,7 @@ export function linkColumns(ctx: Push, columns: Columns): Columns {
   for (let of = 0; of < partitions; of++) {
     const count = countOf(ctx, of, partition);
     if (of === partition) {
-      // First, so that own sums are copied.
+      // The self-link goes first: `addSums` copies its sums, then adds the other links' sums.
       links.unshift({
         of,
         count,

@@ -99,7 +99,7 @@ export function covariancesOf({ size, bends, slopes }: Moments): Matrix {
     of[Math.max(a, b) * size + Math.min(a, b)]!;
   const rows = cell(bends, last, last);
   const means = Float64Array.from({ length: last }, (_, a) => cell(bends, a, last) / rows);
-  /** Moments around these means: the intercept takes up the rest. */
+  /** Second moments centred on the column means. The intercept absorbs the shift. */
   const around = (of: Float64Array, a: number, b: number) =>
     cell(of, a, b) -
     means[a]! * cell(of, b, last) -

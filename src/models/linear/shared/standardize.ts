@@ -17,7 +17,7 @@ export const standardizeOption = {
   standardize: alikeFlag('scale columns to the same spread, so that units do not matter'),
 };
 
-/** Entries of one kernel call: about a millisecond. */
+/** Entries per kernel call: about a millisecond of work. */
 const chunkEntries = 1 << 19;
 const partitions = 16;
 

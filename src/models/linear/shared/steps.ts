@@ -10,7 +10,7 @@ export type Turn = { readonly first: number; readonly every: number };
 export const isInTurn = (turn: Turn | undefined, partition: number): boolean =>
   turn === undefined || partition % turn.every === turn.first;
 
-/** A kernel over the columns, or the columns and the intercept, with its further arguments. */
+/** A kernel call: its name, its range (`all` includes the intercept), and its remaining arguments. */
 type Call = readonly [
   kernel: keyof Kernels,
   over: 'columns' | 'all',
@@ -27,7 +27,7 @@ export type Step =
   | readonly ['get', vector: string]
   /** Sets `count` consecutive vectors, starting with `vector`, to the totals of all partitions' partial sums. */
   | readonly ['sum', count: number, vector: string]
-  /** Adds a multiple of the sums over the rows of some partitions. */
+  /** Adds `factor` × the partial sums of the partitions in `turn` to `vector`. */
   | readonly ['add', factor: number, vector: string, turn: Turn]
   /** Sends the vector to all partitions, or only to those in `turn`. */
   | readonly ['show', vector: string, turn?: Turn];

@@ -66,7 +66,7 @@ export async function learnMap(
   const { data, test: _, from: __, ...common } = request;
   const { width } = scores;
   const model = await loadMap(width);
-  // Objective and passes of the map are not reported: the machines have their own.
+  // Fit the map silently: only the machines' objective and passes are reported.
   const alone: Session = {
     ...session,
     arrived: undefined,

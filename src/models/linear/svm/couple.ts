@@ -9,7 +9,7 @@ import type { Places } from '../mlr/predict.ts';
 import { scoresOf } from './scores.ts';
 import { heldStride } from './solver/layout.ts';
 
-/** Weights, and the map from their scores to probabilities; 0: none. */
+/** Addresses of the weights, and of the map from scores to probabilities (`calibration`, 0 if there is no map). */
 type Calibrated = Omit<Places, 'width'> & { readonly calibration: number };
 type Request = Omit<TrainRequest<Samples>, 'options'>;
 

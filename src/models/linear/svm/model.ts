@@ -43,7 +43,7 @@ async function checkData(session: Session, { data, options }: Request): Promise<
   }
 }
 
-/** Number of columns of the weights: one for two classes, unless the classes share a margin. */
+/** Number of weight columns: one per class. Two classes need only one, except with Crammer–Singer. */
 const widthOf = ({ classes }: Samples, { multiClass }: Request['options']): number =>
   classes.length === 2 && multiClass !== 'crammer-singer' ? 1 : classes.length;
 

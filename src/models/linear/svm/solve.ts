@@ -12,7 +12,7 @@ import { results, type MarginOptions } from './solver/layout.ts';
 import { marginSolve } from './solver/program.ts';
 import { haveSharedVectors } from '../shared/several-hosts.ts';
 
-/** Default tolerance: below it held-out scores move by about a tenth of a percent. Measured on a9a and generated sets. */
+/** A tighter tolerance changes held-out scores by only about 0.1 %, measured on a9a and on generated data. */
 export const defaultTolerance = 1e-3;
 export const defaultPasses = 1000;
 
@@ -24,8 +24,8 @@ export type Asked = Pick<TrainRequest<Samples>, 'data' | 'seed' | 'audit'> & {
 export type Own = Omit<MarginOptions, 'tolerance' | 'passes'>;
 
 /**
- * One lane needs the fewest passes by far, and threads divide the classes. On several hosts, the partitions must
- * match how the rows were distributed.
+ * Number of partitions. A single host defaults to one, which needs by far the fewest passes; its threads divide the
+ * classes instead. On several hosts, the partitions must match how the rows were distributed.
  */
 const cutOf = (world: World, { partitions }: Asked): number =>
   partitions ?? (world.size > 1 ? partitionsFor(world) : 1);

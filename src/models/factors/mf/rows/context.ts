@@ -9,7 +9,7 @@ export type RowsState = MfState & {
   readonly shape: RowsShape;
   /** Address of the kernel's plan. */
   readonly plan: number;
-  /** Address of the open part's line. */
+  /** Address of the descriptor ("line") of the part that is open. */
   readonly line: number;
   /** Address of the scratch memory for solving rows; 0 until it is needed. */
   solveAt: number;

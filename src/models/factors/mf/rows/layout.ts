@@ -36,7 +36,7 @@ const partsOfSide = 64;
 export const pilotEvery = 8;
 /** Minimum number of ratings for which a pilot saves time. */
 const pilotRatingsMin = 200_000;
-/** Number of groups of parts whose moments are summed separately, in this order. */
+/** Moments are summed in this many groups of parts. The groups' sums are then added in order. */
 export const momentGroups = 8;
 /** Bytes for the gathered ratings of a row. They are read several times, which is fastest in a core's cache. */
 export const roomBytes = 8 * 1024 * 1024;

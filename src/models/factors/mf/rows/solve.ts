@@ -163,7 +163,7 @@ export function chooseRows(
   { side }: { readonly side: Side },
 ): void {
   const { first, last } = partRange(ctx, side, part);
-  // The mean of the stored ratings, from which the result `mean` has already been subtracted.
+  // Mean of the ratings as stored, that is, after subtracting the result cell `mean`.
   const middle = ratingsOf(ctx).mean - resultOf(ctx, 'mean');
   const unit = resultOf(ctx, 'scale') || 1;
   const line = openPart(ctx, side, part);

@@ -32,7 +32,7 @@ const early = 3;
 /** Safety factor on the tolerance: an extra pass costs less than the Newton steps after stopping too early. */
 const margin = 0.2;
 const passesMax = 30;
-/** A pass that lowers the gap by less than this share is worth less than a step of Newton's method. */
+/** The ascent has stalled if a pass lowers the gap by less than this share: a Newton step then gains more. */
 const stalled = 0.5;
 
 /** Partitions that ascend at once for margin losses. In measurements, more lanes needed more passes and merges. */
@@ -78,7 +78,8 @@ function* climb(solver: Solver, l2: number, pass: number, boost: number): Phases
   const every = Math.max(1, Math.floor(partitions / lanes));
   const { rounds: meets, sigma } = meetings(n, Math.ceil(partitions / every));
   const least = ctx.options.classes === undefined ? 1 : classRounds;
-  // With spread vectors, a round visits all columns and sends the shared ones. Allow one round per entry per column.
+  // With spread vectors, a round visits all columns and sends the shared ones. So the number of rounds is capped at
+  // the mean number of entries per column.
   const worth = isSpread(ctx) ? Math.floor(data.nonzeros / data.columns) : Infinity;
   const rounds = Math.max(least, Math.min(worth, Math.round(meets / every)));
   const machine = machineOf(solver);

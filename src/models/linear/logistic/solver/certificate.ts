@@ -36,7 +36,7 @@ function balanced({ ctx, v }: Solver): Balanced {
   const mass0 = mass1 + off;
   const isSecond = mass1 > mass0;
   const factor = Math.min(mass1, mass0) / Math.max(mass1, mass0);
-  // s (g₀ + g₁) + (1 − s) g₀, or the same with g₁: the class that has too much shrinks.
+  // s (g₀ + g₁) + (1 − s) g₀, or the same with g₁: scales down the heavier class.
   const shrink: readonly Step[] = isSecond
     ? [['f64_axpy', 'all', factor - 1, 'positive', 'curved']]
     : [

@@ -17,7 +17,7 @@ type Push = Pick<
 
 type Sized = Pick<Setup<LogisticOptions>, 'data' | 'options' | 'partitions'>;
 
-/** Rows of one kernel call: about a millisecond. */
+/** Rows per kernel call: about a millisecond of work. */
 const chunkRows = 512;
 
 /** Bytes per row in addition to its duals: x·x̄, which is 0 here, ‖x‖², and Σ α ln α; f32. */
@@ -77,7 +77,7 @@ export function climbClasses(ctx: Push, rows: Rows, columns: Columns, lane: Lane
   const { of, to, work } = lane;
   const cells = all * width;
   const [copy, end] = [summed + cells * 4, cells * 8];
-  // Intercepts, and two rows that centred columns need.
+  // Three rows: the intercepts, and two rows for centring the columns, which are 0 here.
   const own = work;
   kernels.weights_narrow(1, cells, 0, seen, 0, copy);
   ctx.arena.wipe(own, 3 * width * 4);

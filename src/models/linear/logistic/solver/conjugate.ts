@@ -92,7 +92,7 @@ function* factorize(solver: Solver): Phases<boolean> {
   for (let j = 0; j < k; j++) {
     kernels.f32_widen(k, ctx.buffer('square') + j * stride * 4, G + j * k * 8);
     const cell = G / 8 + j * k + j;
-    // f32 gives a moment to about 1e-6; without a penalty a pivot may vanish.
+    // Add jitter to the diagonal: f32 moments are accurate to about 1e-6, and an unpenalized pivot may be 0.
     arena.f64[cell] = arena.f64[cell]! * (1 + 1e-5) + (j < d ? l2 : 1e-10);
   }
   state.moments = 'all';
@@ -108,7 +108,7 @@ function* prepare(solver: Solver): Phases<void> {
 
 /**
  * Takes a step of length `alpha` along v.search, which changes v.direction and v.residual. Then v.solved ← M⁻¹
- * v.residual. Returns v.residual · v.solved. Hosts exchange numbers once for the step and the solution.
+ * v.residual. Returns v.residual · v.solved. Both operations share one exchange between the hosts.
  */
 function* precondition(solver: Solver, alpha = 0): Phases<number> {
   const { ctx, v, state } = solver;
@@ -271,7 +271,7 @@ export function* newtonDirection(solver: Solver, share: number): Phases<number> 
   return promise < 0 || l1 === 0 ? promise : yield* shrinkingDirection(solver);
 }
 
-/** The intercept absorbs the rest of its own slope: balanced duals give the best bound (certificate.ts). */
+/** Adds a Newton step for the intercept's residual gradient: balanced duals give the best bound (certificate.ts). */
 function balance({ ctx, v }: Solver): void {
   const { f64 } = ctx.arena;
   const { last } = shapeOf(ctx);
@@ -279,7 +279,7 @@ function balance({ ctx, v }: Solver): void {
   if (curvature > 0) f64[v.direction / 8 + last]! += f64[v.residual / 8 + last]! / curvature;
 }
 
-/** intercepts ← intercepts + M⁻¹ rest, for all classes together, with the curvature M of their intercepts alone. */
+/** intercepts ← intercepts + M⁻¹ rest, for all classes together. M is the Hessian restricted to the intercepts. */
 export function* balanceClasses(
   ctx: Scheduler,
   rest: Float64Array,

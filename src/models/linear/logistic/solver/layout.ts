@@ -17,7 +17,7 @@ import { onEveryPartition, type Shared, type Stepping } from '../../../phases.ts
 import { losses, type Loss } from '../losses.ts';
 
 export type LogisticOptions = Lambdas & {
-  /** The logistic loss when absent. */
+  /** Default: the logistic loss. */
   readonly loss?: Loss;
   /** Number of classes of a softmax; its vectors are always spread. Absent for a model with one output. */
   readonly classes?: number;
@@ -117,7 +117,7 @@ export const everyPartition = (ctx: Scheduler, phase: Phase) =>
 
 /** f64 cells of one partition's line of `sums`. */
 export const cell = {
-  /** At the weights: Σ c loss, Σ c H(a), rows wrong, Σ h. */
+  /** Sums at the current weights: Σ c loss, Σ c H(a), misclassified rows, Σ h. */
   loss: 0,
   entropy: 1,
   /** Softmax only: the largest difference between two scores of a row, and the largest ‖x‖. */
@@ -177,7 +177,7 @@ export function ascends(setup: Sized): boolean {
   return alpha === 0 && isWide(setup) && (isPlain || isMargin(loss)) && from === undefined;
 }
 
-/** Lanes are partitions that ascend concurrently: one per `entries`. More than `most` slow each other down. */
+/** Lanes are partitions that ascend at once: one lane per `entries` nonzeros. More than `most` slow each other down. */
 const lanes = { most: 8, entries: 1 << 20 } as const;
 export function lanesOf({ rows, columns, nonzeros, storage }: Samples): number {
   const entries = storage === 'csr' ? nonzeros : rows * columns;
@@ -227,9 +227,9 @@ export const gradients = ({ intercept, classes }: Pick<LogisticOptions, 'interce
   intercept && classes === undefined ? 2 : 1;
 
 /**
- * Vectors that the scheduler alone uses. The first four outlive a pass: the weights, the weights that were evaluated
- * before, and a preconditioner with the means of columns. `positive`, behind the gradient, is the gradient's part from
- * class 1.
+ * Vectors that the scheduler alone uses. The first four persist between passes: the weights, the previously evaluated
+ * weights, and the preconditioner's diagonal and column means. `positive` is class 1's part of the gradient `g`, and is
+ * stored right after it.
  */
 const vectorNames = [
   'w',

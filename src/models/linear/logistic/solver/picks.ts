@@ -119,7 +119,7 @@ export function* pickSpread(
   );
   const numberOf = (at: number) => arena.f64[at + record.number]!;
   records.sort((a, b) => numberOf(a) - numberOf(b));
-  /** Sends the partitions a value for each feature, in the cell of the feature's weight. */
+  /** Sends the partitions one value per feature. The value overwrites the cell `w` of the feature's record. */
   const tell = function* (values: ArrayLike<number>, kind: 'number' | 'move'): Phases<void> {
     records.forEach((at, slot) => (arena.f64[at + record.w] = values[slot]!));
     lines.forEach((line, p) => shareLine(ctx, p, arena.f64[line]!));

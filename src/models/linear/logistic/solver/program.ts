@@ -69,11 +69,11 @@ function costsOf(ctx: Scheduler): Costs {
   return { c0, c1 };
 }
 
-/** Most steps of the intercept alone. */
+/** Maximum number of steps that move only the intercept. */
 const interceptSteps = 30;
-/** Most Newton steps of the intercepts of all classes together. */
+/** Maximum number of joint Newton steps for the intercepts of all classes. */
 const classSteps = 4;
-/** `fall` after a warm start, which is near the optimum: there, row samples and rough block solves are too inexact. */
+/** Initial `fall` after a warm start. Small, since row sampling and rough solves are too inexact near the optimum. */
 const warmFall = 0.01;
 
 /** Cap on the odds between the two classes, for the case that one has no weight. */
@@ -195,7 +195,7 @@ function* begin(ctx: Scheduler, own: Omit<Solver, 'state'>): Phases<State> {
   return state;
 }
 
-/** Number of slow steps, which hardly reduce the gap, to tolerate. Each further one tightens the accuracy tenfold. */
+/** Number of tolerated steps that hardly reduce the gap. Each further such step tightens the accuracy tenfold. */
 const slowMost = 2;
 
 /**
@@ -212,7 +212,7 @@ function shareFor({ state }: Solver, gap: number, tolerance: number): number {
   return Math.min(0.3, Math.max(Math.sqrt(gap), 0.5 * Math.sqrt(tolerance / gap))) / finer;
 }
 
-/** Gives up after rounding to f32 has pushed a converged gap above the tolerance this often: more tries do not help. */
+/** Maximum attempts if rounding the weights to f32 pushes the gap back above the tolerance. More do not help. */
 const coarseMax = 10;
 
 /** Returns the function that computes a direction. It sorts the data into columns when it first needs them. */
@@ -315,7 +315,7 @@ function* resume(solver: Solver): Phases<void> {
 
 const isSoftmax = ({ options }: Scheduler): boolean => options.classes !== undefined;
 
-/** The spread part of a state: the first vectors, and during an ascent the duals of a softmax. */
+/** The state that is spread over partitions: the persistent vectors, plus a softmax's duals during an ascent. */
 function spreadOf(ctx: Scheduler, { ascent }: State): Spread | undefined {
   if (!isSpread(ctx)) return undefined;
   const { partitions, workers, options } = ctx;

@@ -1,5 +1,5 @@
-// State of the solver between two passes, as plain data. The first vectors (layout.ts) are saved with the state:
-// scores, curvatures and gradients of the rows follow from `w` and `before`.
+// State of the solver between two passes, as plain data. The persistent vectors (layout.ts) are saved with it. The
+// rows' scores, curvatures and gradients are recomputed from `w` and `before`.
 import type { PathPoint } from '../../../contract/options.ts';
 import type { Scheduler, Costs, Vectors } from './layout.ts';
 import { shapeOf } from './layout.ts';
@@ -12,7 +12,7 @@ export type Ascent = {
   pass: number;
   /** Approximate gap of the last pass; undefined before the first. */
   met: number | undefined;
-  /** An L2 penalty pulls the intercept towards `centre`; `pull` moves the centre. Lists, by class, for a softmax. */
+  /** An L2 penalty pulls the intercept towards `centre`; `pull` moves the centre. A softmax has one value per class. */
   centre: number | readonly number[];
   pull: number | readonly number[];
 };
@@ -25,7 +25,7 @@ export type State = {
   found: readonly Found[];
   /** Number of λ that used up their passes. */
   exhausted: number;
-  /** Passes over the data: in all, and before the present λ. */
+  /** `passes`: total passes over the data. `begun`: that count when the current λ began. */
   passes: number;
   begun: number;
   /** Relative decrease of the objective in the last step. */
@@ -37,7 +37,7 @@ export type State = {
   products: number;
   /** Relative gap before the last conjugate-gradient direction, and the count of slow steps. Absent at first. */
   near?: { readonly gap: number; readonly slow: number };
-  /** Number of features that a schedule without priorities has offered. */
+  /** Number of features drawn so far by a static, cyclic or random schedule. */
   offered: number;
 };
 

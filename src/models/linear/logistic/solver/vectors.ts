@@ -61,7 +61,7 @@ export function* over(ctx: Scheduler, ...steps: readonly Step[]): Phases<readonl
   return sums;
 }
 
-/** The largest |x_j| of the features, after steps that return nothing. */
+/** Returns the largest |x_j| over the features. First runs the steps `before`, which must not return values. */
 export function* largest(
   ctx: Scheduler,
   vector: string,

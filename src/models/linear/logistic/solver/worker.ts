@@ -55,7 +55,7 @@ export type LogisticState = {
 type Push = PushContext<LogisticOptions, LogisticState>;
 type Of<Kind extends Phase['kind']> = Extract<Phase, { kind: Kind }>;
 
-/** Rows of one kernel call: about a millisecond. */
+/** Rows per kernel call: about a millisecond of work. */
 const chunkRows = 2048;
 /** Rows per group in the dual ascent, as in assembly/logistic/ascent.ts, and groups per kernel call. */
 const groupRows = 32;
@@ -84,7 +84,7 @@ type Slice = {
   readonly head: RowArguments;
   readonly directory: number;
   readonly z: number;
-  /** Curvatures; probabilities of a softmax. */
+  /** Address of the rows' curvatures, or of their probabilities for a softmax. */
   readonly h: number;
 };
 
@@ -135,7 +135,7 @@ function openSums(ctx: Push, p: number, count = 1) {
   return own;
 }
 
-/** Gives the sums to the owners of the columns, and the intercept's to the scheduler. */
+/** Sends each column's sum to its owner, and the intercept's sum to the scheduler. */
 function closeSums(ctx: Push, p: number, count = 1, isTurn = false): void {
   const columns = ctx.state.columns.get(p);
   if (columns === undefined) return;
@@ -345,7 +345,7 @@ function product(ctx: Push, p: number): void {
   closeSums(ctx, p);
 }
 
-/** Σ h x² of each column, or for a softmax's `means` Σ h x. Models with one output get the means from `product`. */
+/** Sums h x² per column, or h x in a softmax's phase `means`. Models with one output get the means from `product`. */
 function moments(ctx: Push, p: number, { kind }: Pick<Work, 'kind'>): void {
   const { options, state } = ctx;
   const { data, width } = shapeOf(ctx);
@@ -411,13 +411,13 @@ function gram(ctx: Push, p: number, { k, spacing }: Of<'gram'>): void {
 }
 
 type Lane = {
-  /** Rows [first, last), in groups (a·j + c) mod `groups`. */
+  /** Rows [first, last). Their groups are visited in the shuffled order (a·j + c) mod `groups`. */
   readonly first: number;
   readonly last: number;
   readonly groups: number;
   readonly a: number;
   readonly c: number;
-  /** The lane's own weights, and their number without the intercept. */
+  /** `w`: address of the lane's copy of the weights. `d`: their count, without the intercept. */
   readonly w: number;
   readonly d: number;
   readonly sums: number;

@@ -187,7 +187,7 @@ export function* ascend(ctx: Scheduler, M: number, meanNorm: number): Phases<voi
   const { lanes, intercept } = ctx.options;
   const { classes: K, features, rowBytes } = batchShape(ctx);
   const { rows: n } = ctx.data as Samples;
-  // Measured: fast within a factor of a few either way.
+  // The factor 0.09 is not critical: in measurements, values a few times larger or smaller were also fast.
   const boost = intercept ? 0.09 * meanNorm || 1 : 0;
   yield* walkPasses<MlrBatchOptions, MlrBatchWork, void, State>(ctx, {
     // oxlint-disable-next-line require-yield

@@ -17,7 +17,7 @@ import {
   type Scheduler,
 } from './layout.ts';
 
-/** Relative error allowed for in a variance, from f64 sums and from sampling the rows. */
+/** Assumed relative error of a variance, due to f64 rounding and row sampling. */
 const slack = 1e-6;
 
 /** The shape of the weights and the addresses of the coordinates, under their argument names in the kernels. */
@@ -53,7 +53,8 @@ function factorize(ctx: Scheduler): boolean {
 }
 
 /**
- * Correlations that cost at most this many gradients are used at once. On public tables they nearly always save more.
+ * Correlations are used from the start if they cost at most this many gradient evaluations. On public tables they
+ * nearly always save more than that.
  */
 const cheapPasses = 10;
 

@@ -115,7 +115,7 @@ function remember(ctx: Scheduler, vectors: Vectors, state: State): void {
   const scale = kernels.f64_dot(length, turn, direction);
   if (!(curvature > 0 && scale > 0) || !Number.isFinite(curvature / scale)) return;
   state.gamma = curvature / scale;
-  // The slot's old pair is the oldest.
+  // If the history is full, drop the oldest pair: the new one has taken its slot.
   if (state.pairs.length === vectors.pairs) state.pairs.shift();
   state.pairs.push({ slot, rho: 1 / curvature });
   state.taken += 1;

@@ -42,11 +42,11 @@ export const cell = {
 /** `stalled` 1: the solver ended before the passes were used up. */
 export const results = resultsIn('results', ['objective', 'gap', 'passes', 'wrong', 'stalled']);
 
-/** One round of a pass of the ascent: which steps of the order (a, c), and the scales of the subproblem. */
+/** One round of an ascent pass: a range of steps in the shuffled order a·j + c, and the scales of the subproblem. */
 export type RoundPlan = {
   readonly a: number;
   readonly c: number;
-  /** Steps from … to − 1, shared out over the lanes. */
+  /** Steps [from, to), divided among the lanes. */
   readonly from: number;
   readonly to: number;
   /** σ of CoCoA+: the factor by which each lane scales the curvature of its subproblem. */
@@ -73,7 +73,7 @@ type Conclusion = {
   readonly passes: number;
   /** Rows that the weights in `out` get wrong. */
   readonly wrong: number;
-  /** The solver ended by itself. If the gap is too large, no step lowered the objective. */
+  /** True if the solver stopped before its pass limit. If the gap is still too large, no step lowered the objective. */
   readonly stalled?: boolean;
 };
 
@@ -90,7 +90,7 @@ export const everyPartition = (ctx: Scheduler, phase: Phase) => onEveryPartition
 
 /** Largest d for which a descent removes correlations. */
 export const correlatedMax = 1024;
-/** Largest number of features for which this is done separately for each class. */
+/** Up to this many features, each class gets its own correlation matrix. */
 const ownCorrelationsMax = 32;
 
 /** Bytes of a row of f64, for all classes. */
@@ -102,7 +102,7 @@ export const momentBytes = (shape: MlrShape) => (2 * shape.features + 1) * wideB
 /** Bytes of a partition's part of `balance`: a vector and a matrix over the classes. */
 export const balanceBytes = ({ classes: K }: MlrShape) => (K + K * K) * 8;
 
-/** Number of correlation matrices: one per class for few features and over two classes, else one; 0 for wide data. */
+/** Number of correlation matrices: 0 for wide data, one per class with few features and 3 or more classes, else 1. */
 export function correlationsOf({ features, classes }: MlrShape): number {
   if (features > correlatedMax) return 0;
   return classes > 2 && features <= ownCorrelationsMax ? classes : 1;

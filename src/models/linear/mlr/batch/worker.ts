@@ -33,7 +33,7 @@ export type BatchState = {
 };
 type Push = PushContext<MlrBatchOptions, BatchState>;
 
-/** Rows of one kernel call: about a millisecond. */
+/** Rows per kernel call: about a millisecond of work. */
 const chunkRows = 512;
 
 export function startBatch(ctx: Context<MlrBatchOptions>): BatchState {
@@ -127,7 +127,7 @@ function startDuals(ctx: Push, p: number, { M }: { readonly M: number }): void {
   arena.f64[sumsOf(ctx, p) / 8 + cell.norms] = sum;
 }
 
-/** A round of dual coordinate ascent from the shared weights, on a local copy; incs the change. */
+/** Runs a round of dual coordinate ascent on a local copy of the shared weights, then adds the change with `inc`. */
 function dualRound(ctx: Push, p: number, plan: RoundPlan): void {
   const { kernels, arena, state, options } = ctx;
   const { data, shape, local } = state;

@@ -87,7 +87,7 @@ async function turn(session: Session, data: Samples, points: Points): Promise<Tu
   return { ...points, ...places, turned: of('turnedPanels') };
 }
 
-/** The rows as samples with a column for each point. */
+/** Converts the rows to samples of RBF similarities, with one column per landmark. */
 async function likenessOf(
   session: Session,
   data: Samples,

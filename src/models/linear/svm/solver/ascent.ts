@@ -136,7 +136,10 @@ function visitBlocks(ctx: Push, own: Unit, phase: Of<'ascend'>, w: number): void
   }
 }
 
-/** Passes before rows are shuffled within groups (measured). With few columns rows correlate: shuffle at once. */
+/**
+ * After this many passes, rows are also shuffled within their groups (measured). With few columns, rows are correlated,
+ * so they are shuffled from the first pass on.
+ */
 const orderly = 24;
 
 /** Number of a file's blocks that are in memory at once. */

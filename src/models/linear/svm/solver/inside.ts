@@ -8,7 +8,7 @@ import { chunks, type Push, type Unit } from './unit.ts';
 /** f64 cells of the measures of a step: see measureSide in interior.ts. */
 const sumCells = 6;
 
-/** Kernels of the parts of a step. */
+/** The kernel for each stage of a Newton or interior-point step. */
 const kernels = {
   score: 'newton_score',
   descend: 'newton_system',

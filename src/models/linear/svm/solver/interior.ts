@@ -20,7 +20,7 @@ import { everyUnit, penaltyFactor, type Problem } from './problem.ts';
 import { call } from '../../../call.ts';
 
 const stepsMax = 60;
-/** Share of the distance to 0 that a step may go. */
+/** Fraction-to-boundary rule: a step covers at most this share of a variable's distance to 0. */
 const short = 0.995;
 /** Initial slack, as a multiple of the mean loss per row. Measured. */
 const far = 3;
@@ -104,7 +104,7 @@ export function factorize(ctx: Scheduler, { number }: Numbered): boolean {
     f64[diagonal]! += slack * f64[diagonal]! + (j < d ? l2 : 0);
   }
   const last = G / 8 + d * length;
-  // Without an intercept, or without a row that counts, decouple the last unknown.
+  // If there is no intercept, or all rows have weight 0, decouple the last unknown (the intercept).
   if (!options.intercept || f64[last + d] === 0) {
     f64.fill(0, last, last + d);
     f64[last + d] = 1;
@@ -118,7 +118,7 @@ export function solve(ctx: Scheduler, { number }: Numbered): void {
   const { length, bytes, cells, K, together } = shapeOf(ctx);
   const [r, point] = [rightOf(ctx, number), ctx.buffer('point') + number * bytes];
   arena.copy(point, r, bytes);
-  // Fixed intercepts: all of them, or, if the classes share a margin, the last one.
+  // Zero the intercepts that stay fixed: all if the model has no intercept, and the last one with Crammer–Singer.
   const intercepts = point / 8 + length - cells;
   const free = together ? K - 1 : 1;
   arena.f64.fill(0, intercepts + (options.intercept ? free : 0), intercepts + cells);

@@ -59,7 +59,7 @@ export type Phase =
       readonly lanes: number;
     }
   | { readonly kind: 'inside'; readonly calls: readonly Inside[] }
-  /** sides: by problem, the sign of the duals whose sum is wanted. */
+  /** `sides`: for each problem, the sign of the duals to sum. */
   | { readonly kind: 'measure'; readonly sides: readonly number[] }
   /** Sends the state of the rows to the scheduler. */
   | { readonly kind: 'gather'; readonly inside: boolean };
@@ -81,7 +81,7 @@ export const cell = {
   wrong: 9,
   up: 10,
   down: 13,
-  // Passes so far, the rows that they visited, and the limits of `met` and of passes for the next measure.
+  // Passes and row visits so far. The gap is measured next when `met` falls to `enough`, or at pass `due`.
   passes: 16,
   visits: 17,
   enough: 18,
@@ -95,7 +95,7 @@ export const part = { value: 0, squares: 1, mass: 2 } as const;
 /** Sums over the problems. */
 export const results = resultsIn('results', ['objective', 'gap', 'passes', 'wrong']);
 
-/** With fewer rows for each column the ascent of the dual is faster. */
+/** Minimum rows per column for Hessian-vector products. With fewer, dual ascent is faster. */
 const rowsEach = 8;
 
 /** True for a squared loss on tall dense data with many columns: Newton's method then uses Hessian-vector products. */
@@ -199,7 +199,7 @@ export function marginBuffers(setup: Setup<MarginOptions>): readonly BufferSpec[
     { name: 'lines', bytes: units * lineBytes },
     { name: 'off', bytes: partitions * cells * 8 },
     { name: 'motion', bytes: problems * motionBytes(cells) },
-    // The problems' weights; the same rounded to f32, which are measured; the units' copies.
+    // `vector`: the problems' weights. `point`: the weights rounded to f32, for measuring. `parts`: the units' copies.
     { name: 'vector', bytes: problems * bytes },
     { name: 'point', bytes: problems * bytes },
     { name: 'parts', bytes: units * bytes },

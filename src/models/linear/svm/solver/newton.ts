@@ -22,7 +22,7 @@ const stepsMax = 100;
 const lineStepsMax = 30;
 /** The line search ends when the slope has fallen to this fraction of the initial slope. */
 const flat = 0.1;
-/** Share of the allowed gap that the gradient may leave: the rest is for weights rounded to f32. */
+/** Newton's method stops at this share of the allowed gap, which leaves room for rounding the weights to f32. */
 const exact = 0.01;
 
 /** State of Newton's method for the problem with index `number`. `step`: the length of its last step. */

@@ -18,7 +18,7 @@ const costs = {
  */
 const wholePasses = 100;
 
-/** Rows that the ascent may visit in a problem: it then has taken as long as the interior point method would. */
+/** The ascent's budget of row visits per problem: as many as take the time of the interior point method. */
 export function patience(ctx: Scheduler): number {
   const { n, length, entries, data, K, cells, together, products } = shapeOf(ctx);
   if (products) return wholePasses * n;

@@ -10,7 +10,7 @@ const left = 0.1;
 
 type Search = Numbered & {
   readonly v: Vectors;
-  /** residual · M⁻¹ residual, and the value at which the search ends. */
+  /** `rho` is residual · M⁻¹ residual. The search ends when it falls to `least`. */
   rho: number;
   least: number;
 };

@@ -93,7 +93,7 @@ function writeGiven(ctx: Scheduler, { number }: Problem, from: FirstWeights): vo
   }
 }
 
-/** Entries that the lists of all problems may have in a phase: some tens of milliseconds. */
+/** Budget of matrix entries visited in one phase, for all problems together: some tens of milliseconds of work. */
 const phaseEntries = 1 << 24;
 
 /** State between two passes. */
@@ -116,7 +116,7 @@ type State = {
 const isInside = ({ descents, interiors }: State): boolean =>
   descents.length + interiors.length > 0;
 
-/** Writes the conditions that end the passes of each problem, for the workers. */
+/** Shares each problem's stopping conditions with the workers. */
 function writeEnds(ctx: Scheduler, problems: readonly Problem[]): void {
   for (const { number, enough, nextPass } of problems) {
     const line = lineOf(ctx, number);
@@ -174,7 +174,7 @@ function openProblems(ctx: Scheduler, state: State): readonly Problem[] {
   );
 }
 
-/** Measures the problems that are probably solved, or due again. */
+/** Measures the gap of each problem that is probably solved, or whose next check is due. */
 function* measureDue(ctx: Scheduler, live: readonly Problem[], state: State): Phases<void> {
   const allowed = allowedGap(state.problems, ctx.options.tolerance);
   const due = live.filter((problem) => {
@@ -182,7 +182,7 @@ function* measureDue(ctx: Scheduler, live: readonly Problem[], state: State): Ph
     return isOften || metBy(ctx, problem) <= problem.enough || isOver(ctx, state, problem);
   });
   if (due.length > 0) yield* measure(ctx, due);
-  // The gap falls in proportion to the violations that passes find.
+  // Schedule the next check, assuming that the true gap falls in proportion to the passes' estimate of it.
   for (const problem of due) {
     const { primal, dual } = problem;
     problem.nextPass = 3 * passesOf(ctx, problem);

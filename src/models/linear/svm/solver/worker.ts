@@ -198,7 +198,7 @@ function shareUnit(ctx: Push, { unit, partition, problem, shape }: Unit, kind: P
   if (kind !== 'begin') ctx.share('parts', unit * bytes, bytes);
 }
 
-/** Phases that concern the rows alone. */
+/** Phases that deal with a partition's rows, not with a particular problem. */
 const ofRows: ReadonlySet<Phase['kind']> = new Set(['open', 'weigh', 'gather']);
 
 /** Runs a phase over a worker's units, and returns the parts that other hosts need. */
