@@ -84,7 +84,7 @@ export class ClassModel<L extends AnyLabel = Label> {
     const known = label === undefined ? -1 : this.classes.indexOf(label);
     if (known < 0) throw configError(`label must be one of ${this.classes.join(', ')}`, label);
     if (width > 1) return weights[row * width + known]!;
-    // The weights of logistic regression are for its second class; for the first their signs are reversed.
+    // Logistic regression stores the weights of its second class. Negate them for the first class.
     return known === 1 ? weights[row]! : -weights[row]!;
   }
 

@@ -9,7 +9,7 @@ export type Fitting<Params, Members> = Members & {
   clone(changes?: Params): Fitting<Params, Members>;
 };
 
-/** Facts about a class, for `load`. */
+/** Metadata that `load` needs to open the saved models of an estimator class. */
 export type Loading = {
   /** The task of the models, if the class selects one. */
   readonly task?: string | undefined;

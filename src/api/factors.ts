@@ -62,7 +62,7 @@ export class FactorModel {
     return this.#predictor.columns;
   }
 
-  /** Represents each row by a number for each factor. @throws ERR_CONFIG when X lacks columns */
+  /** Encodes each row as one number per factor. @throws ERR_CONFIG when X lacks columns */
   transform<R extends AnyRow>(X: Numbers | readonly R[]): Promise<Float32Array[]> {
     return this.#predictor.predict(X);
   }

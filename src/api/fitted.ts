@@ -49,7 +49,7 @@ export type Fitted = {
   readonly code?: AnyModel;
   readonly facts: Readonly<Record<string, unknown>>;
   readonly tensors: readonly (Pick<Tensor, 'name' | 'shape' | 'type' | 'files'> & {
-    /** Empty if the rows are in files. */
+    /** Empty if the tensor is kept on disk, in `files`. */
     readonly values: TensorValues;
   })[];
   readonly options: Readonly<Record<string, unknown>>;
@@ -146,7 +146,7 @@ type Call<D> = {
   readonly put?: typeof putIn;
 };
 
-/** Runs `body` with the model in a host, and with `data` as it is at the time of the call. */
+/** Runs `body` with the model copied into a host. `data` is captured at the time of the call. */
 export const onModel = <T, D = undefined>(
   { fitted, options = {}, data, put = putIn }: Call<D>,
   body: (session: Session, trained: TrainedModel, data: D) => Promise<T>,
@@ -166,7 +166,7 @@ export function keepFitted(model: object, fitted: Fitted): Fitted {
 /** The contents of a model object; undefined for other objects. */
 export const contentsOf = (model: object): Fitted | undefined => contents.get(model);
 
-/** Copies the model that a fit continues from into its host. */
+/** Copies the `warmStart` model, if there is one, into the host. */
 function firstModel(host: JobHost, { warmStart }: FitOptions): Pick<TrainRequest<never>, 'from'> {
   if (warmStart === undefined) return {};
   const fitted = contents.get(warmStart);

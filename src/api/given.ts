@@ -42,7 +42,7 @@ export type Placed = {
   readonly data: Samples;
   /** Notes about the data, and the schema of its columns. */
   readonly read: Pick<LoadedSamples, 'notes' | 'warnings' | 'schema'>;
-  /** The classes with their types in the caller's data. */
+  /** Class labels in their original types: string, number or boolean. */
   readonly classes: readonly AnyLabel[];
   /** The rows as read with the options `again`. */
   readonly again?: Placed;

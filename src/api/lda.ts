@@ -58,7 +58,7 @@ export async function placeTexts(
   );
 }
 
-/** All topics of a model that lies in the session's host. */
+/** Lists all topics of a model that is loaded in the session's host. */
 async function topicsOf(session: Session, trained: TrainedModel): Promise<readonly Topic[]> {
   const show = trained.facts['topics'] as number;
   const ask = { by: 'relevance' as const, show, words: WORDS, topic: undefined };
@@ -87,7 +87,7 @@ export class LdaModel {
     if (texts.length === 0) return [];
     return this.#on(texts, async (session, trained, own) => {
       const like = corpusFacts(trained.facts);
-      // The loader takes texts without any known word for the wrong corpus, and refuses them. Here they are valid, so
+      // If no text has a known word, the loader assumes a wrong corpus and throws. Here such input is valid, so
       // append a dummy text with a known word. Its result is dropped below.
       const texts = [...own, like.vocabulary[0] ?? ''];
       const data = await placeTexts(session.host, texts, { like, signal: session.signal });

@@ -136,7 +136,7 @@ export class Predictor<P> {
     throw configError(withoutInterval, 'none');
   }
 
-  /** Name of the tensor with the factors that rows are composed of. */
+  /** Name of the tensor that holds the model's factors; '' if there is none. */
   get factors(): string {
     return this.#model.factors ?? '';
   }
@@ -172,7 +172,7 @@ export class Predictor<P> {
     });
   }
 
-  /** Explains the model by its effect on the rows if there are some, else by its own weights or trees. */
+  /** Explains the model by its predictions on `X`. Without `X`, uses the model's weights or trees. */
   async explain(
     X: Given['X'] | undefined,
     { y, ...asked }: ExplainOptions & Pick<Given, 'y'>,
@@ -183,7 +183,7 @@ export class Predictor<P> {
     if (X === undefined) {
       return onModel({ fitted: this.fitted, options: this.#options }, explain);
     }
-    // A single row is named by its number, so rows without a label must stay.
+    // Per-row explanations refer to row numbers, so unlabelled rows must not be dropped.
     const compared = asked.row === undefined && asked.rows === undefined;
     return this.#on({ X, y }, { compared, group: this.#group }, explain);
   }

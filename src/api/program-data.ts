@@ -20,7 +20,7 @@ import { corpusFacts } from '../data/corpus/options.ts';
 /** A file, or rows as objects, rows of numbers, ratings, or texts. */
 export type ProgramData = string | Numbers | readonly Row[] | Ratable | readonly string[];
 
-/** Labels for rows and numbers, or the name of their column. */
+/** A list of labels, or the name of the label column. For rows as objects and rows of numbers. */
 export type Target = string | ArrayLike<AnyLabel>;
 
 export type Given = {
@@ -37,7 +37,7 @@ type Placed = {
   readonly data: Dataset;
   /** Notes about rows and their columns. */
   readonly read?: Pick<LoadedSamples, 'notes' | 'warnings' | 'schema'>;
-  /** Classes with their types in the caller's data. */
+  /** Class labels in their original types: string, number or boolean. */
   readonly labels?: readonly AnyLabel[];
 };
 

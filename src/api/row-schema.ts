@@ -87,7 +87,7 @@ export function jsonSchemaOf(model: object): JsonSchema {
     type: 'object',
     properties: Object.fromEntries(columns.map((own) => [cellName(own), cellSchema(own)])),
     required: names.filter((name) => !name.includes('.')),
-    // `size.width` may be in a record: {"size": {"width": 3}}.
+    // The column `size.width` may also come as a nested object: {"size": {"width": 3}}.
     ...(inRecords.length > 0 && {
       allOf: inRecords.map((name) => ({
         type: 'object' as const,

@@ -31,13 +31,13 @@ import {
 import { placeData, type Given, type ProgramData, type Target } from './program-data.ts';
 
 export type RunOptions = FitOptions & {
-  /** A file, or rows, numbers, ratings or texts. */
+  /** The path of a file, or data in memory: rows as objects, rows of numbers, ratings or texts. */
   readonly data: ProgramData;
-  /** Labels for rows and numbers, or the name of their column. */
+  /** A list of labels, or the name of the label column. For rows as objects and rows of numbers. */
   readonly target?: Target;
   /** The program's options by their names. */
   readonly options?: ModelOptions;
-  /** A trained model of the program, from whose tables this run begins. */
+  /** Warm start: the run begins with the tables of this trained model of the same program. */
   readonly from?: ProgramModel;
 };
 

@@ -87,7 +87,7 @@ function timesFrom(X: Data, { time }: FoldOptions): Float64Array | undefined {
   });
 }
 
-/** Removes a column from a row. The column may be a member of a record. */
+/** Removes a column from a row. The column may be nested, as in `size.width`. */
 function without(row: Row, column: string): Row {
   const others = Object.entries(row).filter(([name]) => name !== column);
   return Object.fromEntries(

@@ -9,7 +9,7 @@ import { Host, type JobHost } from '../supervisor/host.ts';
 import { createTurns } from './turns.ts';
 
 type Wanted = {
-  /** Predictions do not wait for fits, which may take hours. */
+  /** Selects the queue. Predictions have their own, so that they do not wait for fits, which may take hours. */
   readonly job: 'fit' | 'predict';
   readonly threads: number;
   /** Gives the same bits on every machine. */
@@ -99,7 +99,7 @@ export function shareHosts({
       const threads = checkThreads(wanted.threads);
       const { take: takeTurn, end: endTurn } = turns[wanted.job];
       const turn = takeTurn(threads, signal);
-      // Without a queue, the job starts synchronously: the caller may change its arrays after the call.
+      // If no job is ahead, start synchronously, since the caller may change its arrays after the call.
       if (turn !== undefined) await turn;
       try {
         const files = findPackageFiles();

@@ -4,7 +4,7 @@ import { unhurried } from '../supervisor/unhurried.ts';
 /** Number of steps between two checks of the elapsed time. */
 const STEPS = 16;
 
-/** Calls `step` with 0 … count − 1. The `first` calls are synchronous. Returns undefined if no others remain. */
+/** Calls `step` with 0 … count − 1, synchronously below index `first`. Returns a promise only if more calls remain. */
 export function inSlices(
   count: number,
   first: number,

@@ -20,7 +20,7 @@ const places: Readonly<Record<string, string>> = {
   'day-first': 'table.dayFirst',
 };
 
-/** Options whose value is an argument of a function: only the value is shown. */
+/** Options that are function arguments in the library. Messages show only their value. */
 const ARGUMENTS = ['out', 'page'];
 
 let words: ReadonlyMap<string, ReadonlySet<string>> | undefined;

@@ -71,7 +71,7 @@ function strictCheck(schema: Schema): Check {
   return (row, place) => {
     const names = namesIn(row, schema);
     const known = new Set([...names, ...others]);
-    // A row may have null in place of a record, whose columns are then missing.
+    // A nested object may be null. Its columns then count as missing.
     const isAbove = (name: string) =>
       valueOf(row, name) === null && names.some((own) => own.startsWith(`${name}.`));
     const unknown = columnsIn(row).find((name) => !known.has(name) && !isAbove(name));

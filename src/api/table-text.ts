@@ -44,7 +44,7 @@ function checkRow(row: unknown, place: string): void {
   throw configError(`${place} must be an object, as the first one is`, row);
 }
 
-/** Names of the columns of a row. Each member of a record is a column, as in a file of JSON: `size.width`. */
+/** Column names of a row. Nested objects are flattened, as in JSON files: `size.width`. */
 export function columnsIn(row: Row, levels: number = limits.nestingMax): readonly string[] {
   return Object.entries(row).flatMap(([name, cell]: [string, unknown]) =>
     levels > 1 && isRecord(cell)

@@ -82,7 +82,7 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
     return Object.fromEntries(scores) as Record<Name, Metrics>;
   }
 
-  /** Asks the models of all targets at once, so that each reads the rows as they are at the time of the call. */
+  /** Calls `ask` for all targets concurrently, so that every model captures the rows at the time of the call. */
   #each<T>(ask: (model: Model, name: Name) => Promise<T>): Promise<(readonly [Name, T])[]> {
     const asked = Array.from(this.#models, async ([name, model]) => {
       return [name, await ask(model, name)] as const;

@@ -1,5 +1,5 @@
-// A queue for the processor cores: jobs begin in order of arrival, as many at once as there are cores for their
-// threads. A job that wants more cores runs alone.
+// A queue for the processor cores: jobs start in order of arrival, as long as there are free cores for their
+// threads. A job with more threads than there are cores runs alone.
 import { SystemError } from '../base/errors.ts';
 
 type Turns = {

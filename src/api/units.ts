@@ -8,7 +8,7 @@ import { columnOf, takeSamples } from '../models/subset.ts';
 
 /** Number of rows sampled to estimate a column's scale. */
 const rowsMax = 1000;
-/** Ratio of standard deviations from which one column dominates another. */
+/** One column dominates another if its standard deviation is at least this many times as large. */
 const ratioMin = 100;
 const told = new Set<string>();
 

@@ -1,6 +1,6 @@
 // Assertions for bugs. They stay on in production: a wrong model is worse than a stopped run.
 
-/** An error in Perpetuum's own code. The class of node:assert would cost every thread 2 ms to load. */
+/** A bug in Perpetuum's own code. Not imported from node:assert, which takes every thread 2 ms to load. */
 export class AssertionError extends Error {
   constructor(message: string) {
     super(message);

@@ -101,7 +101,7 @@ export function loadCompiled<Exports>(file: URL, hash: string, by = 'job'): Comp
           writeFileSync(own, script.createCachedData());
           renameSync(own, copy);
         } catch {
-          // Without the cache, the next start takes as long as this one.
+          // Ignore write errors: the cache only speeds up the next start.
         }
       }
     },

@@ -6,7 +6,8 @@ import { availableParallelism } from 'node:os';
 import { ownAllowance } from './allowance.ts';
 
 /**
- * Number of cores to use when each gets the same work: the n for which n times the speed of the slowest is largest.
+ * Number of cores to use when each gets the same work. Picks the n fastest cores, with the n that maximises
+ * n × (speed of the slowest of them).
  */
 export function worthwhile(speeds: readonly number[]): number {
   const sorted = [...speeds].sort((a, b) => b - a);

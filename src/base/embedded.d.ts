@@ -2,5 +2,5 @@
 
 export function has(path: string): boolean;
 
-/** A file of the package by its path from the code; undefined when it is not among them. */
+/** Reads an embedded file by its path relative to the code; undefined if it is not embedded. */
 export function read(path: string): Buffer | undefined;

@@ -38,7 +38,7 @@ export function exitCodeOf(code: ErrorCode): number {
   return exitCodes[code];
 }
 
-/** Facts about an error for programs, besides its code. */
+/** Machine-readable details of an error, besides its code. */
 type Remedy = {
   /** If one process has too little memory: the number of processes on this machine that the job would fit into. */
   readonly hosts?: number | undefined;

@@ -30,7 +30,7 @@ function isShare(name: string): boolean {
   return /(accuracy|precision|recall|errorrate|error-rate)$/i.test(name);
 }
 
-/** Display name of a metric. `meanDistance` is a mean of squared distances; the field keeps its released name. */
+/** Display name of a metric. `meanDistance` is really a mean squared distance, but its name is public API. */
 export const metricLabel = (name: string): string =>
   name === 'meanDistance' ? 'meanSquaredDistance' : name;
 
@@ -77,7 +77,7 @@ export const tableText = (...table: Parameters<typeof alignedLines>): string =>
 
 /** Quotes an argument for PowerShell and cmd, or for other shells. */
 export function quoted(argument: string, windows: boolean): string {
-  // File names on Windows have no double quotes, and cmd does not know single ones.
+  // Use double quotes on Windows: file names cannot contain them, and cmd does not support single quotes.
   if (windows) return /^[\w+=:./\\~-]+$/.test(argument) ? argument : `"${argument}"`;
   return /^[\w@%+=:,./~-]+$/.test(argument) ? argument : `'${argument.replaceAll("'", `'\\''`)}'`;
 }

@@ -10,7 +10,7 @@ export const limits = {
   /** Memory that a host process takes without data, and that each of its workers adds. */
   processBytes: 96 * MiB,
   threadBytes: 16 * MiB,
-  /** File size from which rows are counted before they are loaded, because they may not fit into memory. */
+  /** Files of at least this size may not fit into memory, so their rows are counted before loading. */
   measuredBytes: 256 * MiB,
   /** Maximum size of one file of a saved model. A larger model is split into several. */
   partBytes: 1024 * MiB,
@@ -31,7 +31,7 @@ export const limits = {
   reportRunMs: 240_000,
   /** Largest lag, in clocks, in the histogram of reads. Larger lags are clamped to it. */
   lagsMax: 65_536,
-  /** Copies of a simulated run's model that are kept for its evaluation, and their bytes. */
+  /** Maximum number and total size of the model snapshots that are kept to evaluate a simulated run. */
   observationsMax: 40,
   observationBytes: 256 * MiB,
   /** Minimum interval between two `schedule` events. */
@@ -49,9 +49,9 @@ export const limits = {
   ownKernelsBytes: 256 * KiB,
   /** Bytes of one wasm32 memory: the most a host process can address. */
   memoryBytes: 4096 * MiB,
-  /** Text of one parse task. Also the grain of the data blocks, so it fixes their number. */
+  /** Bytes of text per parse task. Data blocks follow the chunks, so this also determines the number of blocks. */
   chunkBytes: 1 * MiB,
-  /** Directory of a zip file; the directory of a million files is about as large. */
+  /** Maximum size of a zip file's directory: enough for about a million files. */
   zipDirectoryBytes: 128 * MiB,
   /** Maximum size of the parts of a workbook that are read whole: its shared strings, and its list of sheets. */
   workbookTextBytes: 512 * MiB,
@@ -68,7 +68,7 @@ export const limits = {
   /** Size of one range request for a remote file, and the number of such parts that are prefetched. */
   remotePartBytes: 4 * MiB,
   remotePartsAhead: 6,
-  /** Connections to a server, and redirects of a request. */
+  /** Maximum connections per server, and maximum redirects per request. */
   remoteConnections: 8,
   remoteRedirects: 5,
   /** Silence after which a connection counts as broken. */
@@ -83,7 +83,7 @@ export const limits = {
   remoteProgressBytes: 64 * KiB,
   /** Bytes of an error response's body that are searched for the reason. */
   remoteRefusalBytes: 16 * KiB,
-  /** Images of a data set, pixels of an image, and its longer side. */
+  /** Maximum images per data set, pixels per image, and length of an image's longer side. */
   imagesMax: 1_000_000,
   imagePixelsMax: 50_000_000,
   imageSideMax: 65_535,
@@ -140,11 +140,11 @@ export const limits = {
   wordsMax: 2_097_152,
   /** Columns of a data set: indices are i32 and tables address rows × columns in 4 GiB. */
   columnsMax: 100_000_000,
-  /** If integer ids of users or items span no more than this, a model has a row for each, used or not. */
+  /** If the range of integer user or item ids is at most this wide, every id in it gets a model row, used or not. */
   idSpan: 524_288,
   /** Most items recommended to a user. */
   recommendedMax: 10_000,
-  /** Rows without entries that a size line may declare, in addition to 16 for each entry. */
+  /** The size line of a sparse matrix file may declare at most this many rows plus 16 per entry. */
   emptyRowsMax: 1_048_576,
   /** A push that neither returns nor polls for this long is taken for an endless loop. */
   pushTimeoutMs: 30_000,
@@ -158,19 +158,19 @@ export const limits = {
   outputPiecesMax: 32,
   /** Time from a stop request until the guardian kills the host process. */
   killGraceMs: 1_500,
-  /** If a job is asked to end before it has a model, its next run gets this long, and then ends after its pass. */
+  /** If a job is asked to end before it has a model, its next run may train this long, and then finishes its pass. */
   lastRunMs: 10_000,
   /** Time that a training has after its deadline to finish its pass and save its model. */
   lastPassMs: 30_000,
   /** Delay before a failed save of a model is retried. */
   saveAgainMs: 2_000,
-  /** Time that a run has for its metrics, after it was asked to end and has saved its model. */
+  /** Grace period for computing metrics, after a run that was asked to end has saved its model. */
   lastScoresMs: 10_000,
   /** Time that a host without threads computes before it handles events. */
   turnMs: 10,
   /**
-   * Total size of files up to which a job runs in the command's own process, and without threads unless it asks for
-   * several: another process would take longer to start than threads save.
+   * A job whose files total at most this size runs in the command's own process: starting another would take longer
+   * than threads save. Such a job uses no threads unless it asks for several.
    */
   smallJobBytes: 256 * 1024,
   /** `smallJobBytes` for models that compute for long on little data. */
@@ -195,11 +195,14 @@ export const limits = {
   waitsListed: 20,
   /** Interval at which a watched host reports its state. */
   statusMs: 250,
-  /** The first 1,000 lines of each kind and host are all logged. Later ones are 1/1000 of the elapsed time apart. */
+  /**
+   * The first 1,000 lines of each kind and host are all logged. Later ones are throttled: the minimum interval is
+   * 1/1000 of the elapsed time.
+   */
   logLinesDense: 1_000,
   /** Characters of messages and program output in the log of a run. */
   logTextMax: 16 * MiB,
-  /** Maximum connections to a run's dashboard, and the timeout for sending a request or for leaving data unread. */
+  /** Maximum connections to a run's dashboard, and a client's timeout for sending a request or reading a response. */
   pageConnectionsMax: 32,
   pageRequestMs: 5_000,
   /** Interval at which the connections to a page are checked for these limits. */
@@ -207,7 +210,7 @@ export const limits = {
   /** Interval between updates of the dashboard, and the page's delay before it reconnects. */
   pageBeatMs: 250,
   pageRetryMs: 1_000,
-  /** Size of the backlog kept for dashboards that are opened late, and the maximum that one may leave unread. */
+  /** Size of the backlog kept for dashboards that are opened late, and the maximum unread data per dashboard. */
   pageBacklogBytes: 4 * MiB,
   pagePendingBytes: 8 * MiB,
   /** Time that pages have at the end of a run to get its last lines. */
@@ -263,22 +266,22 @@ export const limits = {
   handshakesMax: 64,
   /** Time that a host's mailbox has to shut down when the host leaves a run. Then it is terminated. */
   leaveMs: 6_000,
-  /** `leaveMs` after a failure. It is short: hosts that do not hear of the failure will soon miss this one. */
+  /** `leaveMs` after a failure. It can be short: peers that get no notice soon detect the lost host anyway. */
   leaveFailedMs: 500,
   /** Time from closing a mesh until unacknowledged packets are dropped. */
   closeMs: 5_000,
   /** Time limit for measuring the machine, which takes a quarter of a second unless it is very busy. */
   machineLimitsMs: 20_000,
   /**
-   * First sampling interval of a profiled thread; it doubles whenever the thread has too many distinct runs. A
+   * First sampling interval of a profiled thread; it doubles whenever the profile has too many runs of stacks. A
    * sample takes about 35 µs of processor time.
    */
   profileEveryUs: 5_000,
   /** Time after which a thread that has never waited is sampled. */
   profileDelayMs: 150,
   /**
-   * Starting a profile takes some 40 ms. So the first worker, which does the same as the others, is sampled at
-   * once, and every other thread after this much work.
+   * Working time after which a thread is sampled, since starting the profiler takes about 40 ms. The first worker is
+   * sampled at once: it is representative of the others.
    */
   profileWorthMs: 3_000,
   /** Initial interval at which samples are collected and the profiler restarts. A restart takes about 50 ms. */
@@ -288,11 +291,11 @@ export const limits = {
   /** Limits of one thread's profile: runs of consecutive equal stacks, and distinct stacks. */
   profileRunsMax: 65_536,
   profileNodesMax: 65_536,
-  /** Data of a kernel up to this size is in cache: a core has about as much of its own. */
+  /** Approximate size of a core's private cache. Kernel data up to this size counts as cached. */
   cacheBytes: 1 * MiB,
   /** Number of a program's own kernels that the live view times separately. */
   ownKernelSlots: 256,
-  /** Time limit for timing a kernel; at all sizes it takes a second or two. */
+  /** Timeout for benchmarking a kernel. All its sizes together normally take a second or two. */
   kernelTimesMs: 120_000,
 } as const;
 
@@ -315,7 +318,7 @@ assert(limits.reducedColumnsMax * 8 < limits.wireBytes, 'a payload holds a reduc
 assert(limits.ringBytes >= 4 * limits.messageBytesMax, 'a ring holds several messages');
 // A waiting thread must notice a stop request well within its grace period.
 assert(limits.gateWaitMs * 4 <= limits.stopGraceMs, 'a waiter wakes inside the grace');
-// Threads are terminated, the host exits, the guardian kills: each only if the one before failed.
+// A stop escalates if a step fails: threads are terminated, then the host exits, then the guardian kills it.
 assert(limits.stopGraceMs < limits.hostExitMs, 'the host waits for its threads');
 assert(limits.hostExitMs < limits.killGraceMs, 'the guardian waits for its host');
 // A frame must fit into the receiver's window and the sender's queue, or it is never sent.

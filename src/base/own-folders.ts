@@ -5,7 +5,7 @@ import { mkdir } from 'node:fs/promises';
 
 let tell: (path: string) => void = () => undefined;
 
-/** Calls `listener` with every folder from now on. */
+/** Registers a listener, which is called with the path of each new temporary folder. */
 export function watchOwnFolders(listener: (path: string) => void): void {
   tell = listener;
 }

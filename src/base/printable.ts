@@ -1,7 +1,7 @@
 // User texts (labels, names of columns and files) made safe for a terminal. Control characters would move the
 // cursor or change colours, and direction marks reorder the text around them, so both are shown as escapes.
 
-/** C0, DEL and C1; separators of lines and paragraphs; overrides and isolates of direction. */
+/** Control characters (C0, DEL, C1), line and paragraph separators, and bidi overrides and isolates. */
 const active = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu;
 
 const short: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' };

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-/** The file `path` of a package, in the nearest `node_modules` around `folder` that has it. */
+/** Finds `node_modules/<path>` in `folder`, or in its nearest ancestor that has it. */
 export function projectFile(folder: string, path: string): string | undefined {
   const found = join(folder, 'node_modules', path);
   if (existsSync(found)) return found;

@@ -1,4 +1,5 @@
-// Random numbers for pushes. Kept out of prng.ts, which browsers load, because limits.ts would double its size or more.
+// Random numbers for pushes. Separate from prng.ts, which browsers load: importing limits.ts would at least double
+// that download.
 import { limits } from './limits.ts';
 import { createPrng, type Prng } from './prng.ts';
 

@@ -10,7 +10,7 @@ export type WarningSignal = (typeof warningSignals)[number];
 export const earlyEnds = { SIGHUP: 129, SIGTERM: 143, deadline: 124 } as const;
 export type EarlyEnd = keyof typeof earlyEnds;
 
-/** The request that has this exit code. */
+/** The signal or deadline that this exit code stands for. */
 export function earlyEndOf(code: number): EarlyEnd | undefined {
   return (Object.keys(earlyEnds) as EarlyEnd[]).find((by) => earlyEnds[by] === code);
 }

@@ -25,7 +25,7 @@ function plainBytes(path: string, size: number): number {
   }
 }
 
-/** The file itself, or the files of a folder, cut off just above the limit for a small job. */
+/** The file itself, or a folder's files: at most `smallJobFiles` + 1, enough to see that there are too many. */
 function filesOf(path: string): readonly string[] {
   if (!statSync(path).isDirectory()) return [path];
   return readdirSync(path)

@@ -1,8 +1,8 @@
-// Work in steps: the caller takes them one by one, and decides what else is done in between.
+// Long work as a generator: the caller runs it step by step, and can do other work in between.
 
 export type Steps<T = void> = Generator<void, T>;
 
-/** Takes all steps at once, and returns their result. */
+/** Runs the generator to its end, and returns its result. */
 export function takeAll<T>(steps: Iterator<void, T>): T {
   for (;;) {
     const { value, done } = steps.next();

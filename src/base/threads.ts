@@ -27,7 +27,7 @@ export function threadsFor({ cores, bytes, fileBytes = Infinity }: Means): numbe
   return Math.max(1, Math.min(cores, fitting, busy, limits.workersMax));
 }
 
-/** Default for a job that reads `files`; without any, its data comes from elsewhere. */
+/** Default thread count for a job that reads `files`. If the list is empty, the data size counts as unknown. */
 export function defaultThreads(files: readonly string[] = []): number {
   return threadsFor({
     cores: usefulCores(),
@@ -49,8 +49,8 @@ export function workersFor(stepNs: number, threads: number): number {
 }
 
 /**
- * Number of workers, at most `threads`, for a run of short steps. `stepNs`: time of a step on one thread. There is one
- * worker, unless more workers save the time that their start takes.
+ * Number of workers, at most `threads`, for a run of short steps. `stepNs`: time of a step on one thread. Returns 1
+ * unless extra workers save more time than they take to start.
  */
 export function workersForShortSteps(
   { steps, stepNs }: Readonly<Record<'steps' | 'stepNs', number>>,

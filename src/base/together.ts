@@ -37,8 +37,8 @@ function countStretch(world: World): number {
 }
 
 /**
- * The result of a job: rank 0 computes it and tells the others, which wait for no other host. So the result survives
- * the loss of any other host from here on. @throws on all hosts the fault of rank 0
+ * Computes the result of a job on rank 0, and broadcasts it. The other hosts wait only for rank 0, so losing one of
+ * them does not lose the result. @throws rank 0's fault, on all hosts
  */
 export async function toldByFirst<T>(world: World, compute: () => Promise<T>): Promise<T> {
   if (world.size === 1) return compute();

@@ -21,14 +21,15 @@ export type World = {
   /** Number of partitions, if a resumed state or the model's `cutBy` has set it. */
   readonly partitions?: number;
   /**
-   * Gathers bytes of the other hosts, by rank: every host calls it with the same name. It may take the buffer of
-   * `bytes` away, and leave the own rank's entry empty. @throws ERR_PEER_LOST when a host is gone whose bytes are needed.
+   * Gathers the bytes of the other hosts, indexed by rank. Every host calls it with the same `name`. The buffer of
+   * `bytes` may be detached, and this host's own entry may be empty.
+   * @throws ERR_PEER_LOST when a host whose bytes are needed is gone.
    */
   allGather(name: string, bytes: Uint8Array, receivers?: Receivers): Promise<readonly Uint8Array[]>;
   /**
-   * Reads `bytes` bytes from byte `from` on of a file that only rank 0 has. Rank 0 answers at any time, independent
-   * of its own job. There are fewer bytes only at the end of the file. @throws the error of reading the file on
-   * rank 0; ERR_PEER_LOST when rank 0 is gone.
+   * Reads `bytes` bytes at offset `from` of a file that only rank 0 has. Returns fewer only at the end of the file.
+   * Rank 0 answers at any time, independent of its own job.
+   * @throws rank 0's read error; ERR_PEER_LOST when rank 0 is gone.
    */
   readRemote(path: string, from: number, bytes: number): Promise<Uint8Array>;
 };

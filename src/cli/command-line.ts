@@ -28,7 +28,7 @@ function asRank(request: JobRequest, { told, launcher }: Joined): JobRequest {
   return { ...request, job: own, view: { ...request.view, ...view } };
 }
 
-/** A warning about the cores that an external launcher has bound this training to, if there is one. */
+/** A warning if an external launcher has bound this training to too few cores; else undefined. */
 function coresText(job: Job, told: Told | undefined, { variables }: Environment) {
   const by = startedBy(variables);
   // Other ranks are bound to cores like rank 0, so its message is enough.

@@ -17,7 +17,7 @@ export type Screen = {
   err(text: string): void;
   /** Standard output is a terminal, so control characters in users' texts must be escaped. */
   readonly outTerminal?: boolean;
-  /** How this command is typed here, if not as `perpetuum`. */
+  /** Name of the executable in suggested commands, if not `perpetuum`: `npx perpetuum`. */
   readonly program?: string | undefined;
   /** Standard error is a terminal that can rewrite a line. */
   readonly terminal: boolean;
@@ -81,7 +81,7 @@ export function failureJson(fault: Fault, exitCode: number): string {
   return jsonLine({ event: 'error', code, message, exitCode });
 }
 
-/** Prefix of every line that a program prints, so that tables of several lines stay aligned. */
+/** Names the thread that printed a program's output. Every line gets this prefix, so that tables stay aligned. */
 function speakerOf({ thread, scheduler }: Extract<JobEvent, { kind: 'log' }>): string {
   return scheduler === true ? '[scheduler] ' : `[worker ${thread}] `;
 }
@@ -262,7 +262,7 @@ export class Renderer {
     this.#screen.err(this.#screen.terminal ? this.#standing.draw(lines) : `${lines[0]}\n`);
   }
 
-  /** The current lines below all other text. */
+  /** The progress lines to show at the bottom of the terminal. */
   #lines(): readonly string[] {
     if (this.#view.quiet) return [];
     const seconds = (this.#screen.nowMs() - this.#beganMs) / 1000;

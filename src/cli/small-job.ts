@@ -12,7 +12,7 @@ import type { HostProcess } from '../launcher/inner-host.ts';
 import { startInnerHost } from '../launcher/inner-host.ts';
 import type { JobRequest } from './arguments/request.ts';
 
-/** True if a saved model has a user's program, which may change its process, or if the folder has no model. */
+/** True if the folder has no model, or a model of a user's program. Such a program may alter the process it runs in. */
 function hasOwnProgram(modelDirectory: string): boolean {
   const card = join(modelDirectory, 'model.json');
   return !existsSync(card) || readFileSync(card, 'utf8').includes('"program"');

@@ -27,7 +27,7 @@ function writeAll(file: number, bytes: Uint8Array): Error | null {
   }
 }
 
-/** True if it is a file, or a device other than a terminal. */
+/** True if the descriptor is a regular file, or a character device other than a terminal. */
 function isFile(file: number): boolean {
   try {
     const kind = fstatSync(file);
@@ -48,7 +48,7 @@ export function quietStreams(): Streams {
   stdout.on('error', failed);
   stderr.on('error', () => undefined);
   if (isFile(stdout.fd)) {
-    // Node calls write once, and ignores a short write on a full disk.
+    // Replace Node's `_write`, which writes only once and ignores a short write on a full disk.
     stdout._write = (chunk: Uint8Array, _, done) => {
       const error = writeAll(stdout.fd, chunk);
       if (error !== null) failed(error);

@@ -92,7 +92,7 @@ async function watchTimes(profile: string, run: WatchedRun): Promise<Watcher> {
   });
 }
 
-/** Returns the job for the hosts, and opens its listeners. @throws ERR_CONFIG, ERR_LIMIT */
+/** Opens the run's listeners, and returns the job with `watched` and `profiled` set. @throws ERR_CONFIG, ERR_LIMIT */
 export async function watch(
   asked: WatchRequest | undefined,
   run: WatchedRun,

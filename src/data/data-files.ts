@@ -27,7 +27,7 @@ async function hashOf(path: string, signal: AbortSignal): Promise<string> {
   return hash.digest('hex');
 }
 
-/** Reads all of `path`. For several files it hashes their names and hashes, one a line. */
+/** Computes the size and SHA-256 of `path`. For a folder, it hashes a list with each file's hash and name. */
 async function measure(path: string, signal: AbortSignal): Promise<DataFile> {
   let bytes = 0;
   const hashes: string[] = [];

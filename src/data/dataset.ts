@@ -18,7 +18,7 @@ import { upTo } from './lists.ts';
 
 export type Storage = 'u8' | 'f32' | 'csr';
 
-/** Kind of the labels of samples; none: labels are not used, and a file needs no such column. */
+/** The kind of labels that samples have. With 'none', labels are not used, and a file needs no label column. */
 export type Labelling = 'class' | 'number' | 'none';
 
 /** The column of a table that is predicted, and how its cells are read. */
@@ -68,7 +68,7 @@ export const denseBlock = (own: Pick<SampleBlock, 'rows' | 'target' | 'x'>): Sam
   ...own,
 });
 
-/** Dense rows from `x` on, `strideBytes` apart, in blocks of `most` rows. Their labels begin at `target`. */
+/** Splits dense rows into blocks of at most `most` rows. The rows begin at `x`, and their labels at `target`. */
 export function denseRows(
   { rows, target, x }: Pick<SampleBlock, 'rows' | 'target' | 'x'>,
   strideBytes: number,
@@ -81,8 +81,8 @@ export function denseRows(
 }
 
 /**
- * Shape of samples that are images: the columns are pixels by rows, the channels of a pixel side by side, so that
- * column (y · width + x) · channels + c has channel c of the pixel at x and y. Grey images have one channel.
+ * Shape of samples that are images: pixels are stored row-major, with interleaved channels.
+ * Column (y · width + x) · channels + c holds channel c of pixel (x, y). Grey images have one channel.
  */
 export type ImageShape = {
   readonly width: number;
@@ -100,7 +100,10 @@ export type DataFile = Pick<SpillFile, 'path' | 'descriptor'> & {
 
 /** The file that holds the feature values of samples that are on disk. */
 export type SampleFile = DataFile & {
-  /** Set if each column is multiplied by a factor (f64 at `factors`) on reading. Has the layout of the rows on disk. */
+  /**
+   * Set if each column is multiplied by a factor (f64 at `factors`) on reading. The other fields describe the unscaled
+   * rows on disk.
+   */
   readonly scaled?: Pick<Samples, 'storage' | 'stride' | 'scale'> & { readonly factors: number };
   /** Set if columns are renumbered on reading: offsets of the marks and counts (assembly/linear/occurring.ts). */
   readonly numbered?: { readonly marks: number; readonly before: number };
@@ -122,7 +125,7 @@ export type Samples = {
   /** Elements from one dense row to the next; 0 for csr. */
   readonly stride: number;
   readonly nonzeros: number;
-  /** Factor of a stored u8: 1/255 for idx pixels, else 1. */
+  /** Stored u8 values are multiplied by this: 1/255 for idx pixels, else 1. */
   readonly scale: number;
   /** Column number of the file's first column: 0 or 1 (libsvm, Matrix Market). */
   readonly base: number;
@@ -175,7 +178,7 @@ export type Samples = {
   readonly spill?: SampleFile;
   /** Files that a program reads itself: there are no blocks then. */
   readonly files?: readonly string[];
-  /** Rows of these files by partition, if the program lets the runtime share them out. */
+  /** The rows of `files`, by partition. Set if the program lets the runtime distribute them. */
   readonly loaded?: readonly LoadedPart[];
 };
 
@@ -233,14 +236,13 @@ export type Ratings = {
   /** Ids of the file's first user and first item: an id minus its base is its row. */
   readonly userBase: number;
   readonly itemBase: number;
-  /** The ids, unless they are small integers; then the bases are 0 and unused. */
+  /** The ids as texts; absent for small integer ids. If set, the corresponding base is 0 and unused. */
   readonly userIds?: IdTexts;
   readonly itemIds?: IdTexts;
   /** Columns of the file by name, or by number where it has no names. */
   readonly columns?: RatingNames;
-  /** Users and items that have ratings, where they were counted. */
+  /** Numbers of users and items with at least one rating; absent if they were not counted. */
   readonly seen?: { readonly users: number; readonly items: number };
-  /** Mean and extent of the ratings. */
   readonly mean: number;
   readonly minimum: number;
   readonly maximum: number;
@@ -274,10 +276,10 @@ export type CorpusBlock = {
   readonly target: number;
 };
 
-/** Documents, empty ones among them. */
+/** A set of documents. Empty documents are kept. */
 export type Corpus = {
   readonly kind: 'corpus';
-  /** Documents of the whole corpus, like `tokens` and `nonzeros`. */
+  /** Number of documents on all hosts. `tokens` and `nonzeros` are such totals too. */
   readonly documents: number;
   /** Index of this host's first document; 0 on a single host. */
   readonly first: number;
@@ -293,9 +295,9 @@ export type Corpus = {
   readonly cut?: true;
   /** Set if pairs of words that belong together are joined into one word, with a hyphen. */
   readonly phrases?: true;
-  /** Names of this host's documents, by document − first; empty if the files have no names. */
+  /** Names of this host's documents, at index `document − first`; empty if the files have no names. */
   readonly names: readonly string[];
-  /** Years, by document − first; NaN for a document without a year. */
+  /** Years of the documents, indexed like `names`; NaN for a document without a year. */
   readonly dates?: Float64Array;
   /** Label texts in class order, as in `Samples`; empty without labels. */
   readonly classes: readonly string[];

@@ -31,7 +31,7 @@ export type InspectedColumn = {
   readonly range?: { readonly least: number; readonly largest: number; readonly mean: number };
   /** For dates: the first and the last day. */
   readonly dates?: { readonly first: string; readonly last: string };
-  /** For texts: the number of distinct ones, unless too many, and the commonest. */
+  /** For texts: the number of distinct values (absent if there are too many), and the most frequent values. */
   readonly distinct?: number;
   readonly commonest?: readonly { readonly text: string; readonly cells: number }[];
   /** An example cell, for a column of dates. */
@@ -140,7 +140,10 @@ function inspectColumn(
   };
 }
 
-/** Limits for detecting ratings: maximum columns (with a header), maximum rating levels, minimum rows (without). */
+/**
+ * Limits for detecting ratings: maximum columns of a table with a header, maximum distinct rating values, and minimum
+ * rows of a table without a header.
+ */
 const columnsMax = 5;
 const levelsMax = 21;
 const rowsMin = 100;

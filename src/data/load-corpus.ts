@@ -58,7 +58,7 @@ function foldersOf(
   return folderClasses && areClasses && folders.length === files.length ? folders : undefined;
 }
 
-/** Makes a table of files that are one document each. */
+/** Combines text files into a table, with one file per document. */
 async function gatherFiles(
   session: Session,
   paths: readonly string[],
@@ -93,7 +93,7 @@ async function inputOf(
 ): Promise<Input> {
   const { delimiter, header, textColumn, like, documents } = options;
   const format = textColumn === undefined ? options.format : 'csv';
-  // Rank 0 decides for all hosts: it makes a table of files that are one document each.
+  // Rank 0 decides for all hosts whether each file is one document. If so, it combines the files into a table.
   const lines = await session.byFirst(async () => {
     if (paths.length === 0 || session.texts.of(paths[0]!).was.has(TEXTS)) return paths.slice(0, 1);
     const folders = await Promise.all(
@@ -114,7 +114,7 @@ async function inputOf(
   return { areCounts: !isText, probes };
 }
 
-/** True if the labels are comma-separated sets, such as 1,2. Names such as "Washington, D.C." differ by a space. */
+/** True if the labels are comma-separated sets, such as 1,2. A label with a space ("Washington, D.C.") is not a set. */
 const areSets = (classes: readonly string[]): boolean =>
   classes.some((text) => text.includes(',')) &&
   classes.every((text) => /^[^\s,]+(,[^\s,]+)*$/.test(text));

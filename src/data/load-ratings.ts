@@ -134,7 +134,7 @@ async function houseRatings(
   const housed = await houseRows(session, plans, options.housing, ({ pieces, rows: count }) => {
     const sizeOf = (side: Side) => {
       if (named) return entriesOf(session, named.tables[side]);
-      // If their span is too large for integers, ids are numbered as texts, and their number is unknown.
+      // If the range of the ids is too wide, they are numbered like texts, and their count is not known yet.
       const { size } = spanOf(pieces, side);
       return size > 0 && size <= spanMax(count) ? size : 1;
     };
@@ -165,7 +165,7 @@ export async function loadRatings(
   host: Host,
 ): Promise<LoadedRatings> {
   const { delimiter, header, columns: roles, like, repeated, unknown } = options;
-  // The format csv means a table, which ratings are by default.
+  // Accept the format csv as an alias: ratings are read as a table by default.
   const format = options.format === 'csv' ? 'ratings' : options.format;
   if (format !== undefined) requireFormat(format, ['ratings', 'mtx'], 'ratings');
   const hints = { roles, unknown, counts: repeated === 'sum', usual: like?.columns };

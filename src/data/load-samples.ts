@@ -82,7 +82,7 @@ export async function imagesNamed(
   return found ? (own ?? []) : undefined;
 }
 
-/** Adds an implicit --text for a folder of texts or a file of labelled texts, whose column no option names. */
+/** Adds an implicit --text for a folder of texts or a file of labelled texts: no option names their text column. */
 export function withTexts(options: SamplesOptions, { isTexts }: Probe): SamplesOptions {
   const { like, table } = options;
   return isTexts === true && like === undefined

@@ -9,7 +9,7 @@ import type { LoaderData } from './parse/thread.ts';
 import type { Failure, LoaderTask, ResultOf } from './tasks.ts';
 
 export type LoaderPoolOptions = {
-  /** Arena that they read into: its end is their scratch until the pool closes. */
+  /** The arena that the loader threads read into. They use its end as scratch memory until the pool closes. */
   readonly arena: Arena;
   readonly module: WebAssembly.Module;
   /** 1 to limits.loadersMax. */

@@ -12,14 +12,14 @@ import { triple, ownRatingReader, type Column } from './rows/rating-reader.ts';
 import { mostOf, sumOf } from './lists.ts';
 import { call } from './parse/thread.ts';
 
-/** In the order of the kernel's `how`. */
+/** Ways to merge repeated ratings. The index is the kernel's `how` argument. */
 const ways = ['sum', 'mean', 'latest'] as const;
 export type Way = (typeof ways)[number];
 
 /** Bytes of the block descriptor that kernels read, and of a rating's index. */
 const lineBytes = 20;
 const firstBytes = 4;
-/** Bytes of a rating's sums: two numbers, or one where values are added up. */
+/** Bytes of accumulators per rating: one f64 for 'sum', two for 'mean' and 'latest'. */
 const sumBytes = (way: Way | undefined) => (way === undefined ? 0 : way === 'sum' ? 8 : 16);
 /**
  * Most ratings that are handled at once: a quarter of them, but at least 2^24. More would take memory and save no
@@ -61,7 +61,7 @@ export type Paired = {
   readonly merged?: Merged;
 };
 
-/** `each` iterates over the blocks, and writes each descriptor to `line` for the kernels. `poll` runs before each. */
+/** Returns `each`, a loop over the blocks. For every block it calls `poll`, and writes its descriptor to `line`. */
 function openPasses({ arena }: Tools, data: Pairs['data'], poll: () => void) {
   const reader = ownRatingReader(arena, data);
   const line = arena.allocate(lineBytes);

@@ -57,7 +57,7 @@ type Results = {
   readonly measure: readonly (ImageShape | null)[];
   /** For each file, why it could not be decoded; '' on success. */
   readonly decode: readonly string[];
-  /** Addresses of the tables. `entries`: offset of an i32 for each line, its entry in the table. */
+  /** Addresses of the lookup tables. `entries`: offset of an i32 array with the table entry of each line. */
   readonly lexicon: number;
   readonly known: number;
   readonly ids: { readonly table: number; readonly entries: number };
@@ -78,7 +78,7 @@ export type Failure = {
 export type ResultOf<T extends LoaderTask> = Results[T['kind']];
 export type LoaderResult = Results[LoaderTask['kind']] | Failure;
 
-/** Cells of a load's control words, which its tasks get as `control`. */
+/** Indices of the flags in a load's control block, which its tasks get as `control`. */
 export const controlCell = {
   /** 1: stop, the result is not wanted any more. */
   cancel: 0,
@@ -101,9 +101,9 @@ export type ProbeTask = FileForm & {
   readonly path: string;
   /** Where the file is on disk, if not at `path`. */
   readonly place?: string | undefined;
-  /** Its text, if a program has it in memory: there is no file then. */
+  /** In-memory text that a program passes instead of a file. */
   readonly text?: SharedArrayBuffer | undefined;
-  /** Bit flags for what is already known about its text (open/oddities.ts). */
+  /** Bit flags for what is already known about the text (open/oddities.ts). */
   readonly known?: number | undefined;
   /** True if every line must become a row, including lines below a table. */
   readonly everyLine?: boolean | undefined;
@@ -127,7 +127,7 @@ export type ProbeTask = FileForm & {
   readonly counts?: boolean | undefined;
 };
 
-/** The reason why a file must be opened before it is parsed. It is recognised by the first bytes, never by the name. */
+/** The format that a file must be unwrapped from before parsing. Detected by its first bytes, never by its name. */
 export type Wrapping =
   /** Text with oddities (oddities.ts), or in an encoding that was named. */
   | 'text'
@@ -200,7 +200,7 @@ export type Opened = {
 /** The part of a file that has its data, which is read in chunks. */
 export type Source = {
   readonly path: string;
-  /** Its text, if a program has it in memory: there is no file then. */
+  /** In-memory text that a program passes instead of a file. */
   readonly text?: SharedArrayBuffer | undefined;
   /** First byte of the data, after any headers: always the start of a line. */
   readonly dataAt: number;
@@ -210,7 +210,7 @@ export type Source = {
   /** Number of parts in which a chunk is read, one after the other. */
   readonly parts?: number;
   readonly control: SharedArrayBuffer;
-  /** One i32: bits of oddities in its text that parsers cannot read (open/oddities.ts). */
+  /** One i32 of flags for oddities: features of the text that parsers cannot read (open/oddities.ts). */
   readonly odd?: SharedArrayBuffer;
 };
 
@@ -223,11 +223,11 @@ type SinkArguments<K extends KernelName, Name extends keyof NamedArguments<K>> =
 /** Destination of parsed values. */
 export type Sink =
   | { readonly kind: 'blocks' }
-  /** Only counted: lines, rows, whether all fit u8. */
+  /** Stores nothing. Only counts lines and rows, and checks whether all values fit u8. */
   | { readonly kind: 'none' }
-  /** Entries per row, rows × i32. */
+  /** Counts the entries of each row, into rows × i32. */
   | ({ readonly kind: 'count' } & SinkArguments<'csr_count_entries', 'counts' | 'rows' | 'columns'>)
-  /** Entries into rows that were counted. */
+  /** Scatters the entries into their rows, after a `count` pass. */
   | ({ readonly kind: 'scatter' } & Omit<
       NamedArguments<'csr_scatter'>,
       'n' | 'base' | 'row' | 'column' | 'x'
@@ -238,7 +238,7 @@ export type Sink =
       'index' | 'value'
     >)
   /**
-   * Values column by column into a row-major matrix; `first` is the number of the first value. `mirror`: the values
+   * Writes column-major values into a row-major matrix; `first` is the index of the first value. `mirror`: the values
    * are one half of a symmetric matrix.
    */
   | ({ readonly kind: 'columns' } & Pick<MtxShape, 'mirror'> &
@@ -260,7 +260,7 @@ export type ParseTask = {
 
 /**
  * The distinct labels of a block. `texts` has them in index order, one per line; no label contains a line feed.
- * `places` has the line (as in a violation) and the column of each label's first occurrence. This is one string and one
+ * `places` has the task-relative line and the column of each label's first occurrence. This is one string and one
  * array, because thousands of small objects per block would stall the receiving thread.
  */
 export type BlockLabels = { readonly texts: string; readonly places: Int32Array };
@@ -269,13 +269,13 @@ export function labelTexts({ texts, places }: BlockLabels): string[] {
   return places.length === 0 ? [] : texts.split('\n');
 }
 
-/** Facts of the columns of some lines (table/records.ts), and their texts. */
+/** Column statistics of one chunk (table/records.ts), and its distinct texts. */
 export type ChunkProfile = {
   readonly facts: Uint8Array;
   /** Distinct texts, one per line. `places` has each text's column, and its count in that column. */
   readonly texts: string;
   readonly places: Int32Array;
-  /** By column, the first text that is not a number, and its line as in a violation. */
+  /** For each column, its first non-numeric text, with the line relative to the task's first line. */
   readonly odds: Map<number, { readonly line: number; readonly text: string }>;
 };
 
@@ -310,7 +310,7 @@ export type Piece = SampleBlock & {
   /** For documents. `names`: one per line. `dates`: offset of rows × f32 years, or 0 if there are none. */
   readonly names: string;
   readonly dates: number;
-  /** For samples: the names of their groups, by line. */
+  /** For samples: the group name of each row, one per line. */
   readonly groups: string;
   /** For a table: facts about its columns, or the outcome of reading their cells. */
   readonly profile?: ChunkProfile;
@@ -388,7 +388,10 @@ export type LexiconTask = {
   readonly keep: string;
 };
 
-/** Builds the lookup table of a table's plan: in plan record records[i], line i of `texts` sets to[i] to values[i]. */
+/**
+ * Builds the lookup table that maps cells to values. In plan record `records[i]`, a cell that equals line i of `texts`
+ * sets output column `to[i]` to `values[i]`.
+ */
 export type KnownTask = {
   readonly kind: 'known';
   readonly texts: string;
@@ -401,13 +404,13 @@ export type KnownTask = {
 export type IdsTask = {
   readonly kind: 'ids';
   readonly table: number;
-  /** count lines of text at `at`. */
+  /** The ids: `count` lines of text at offset `at`. */
   readonly lines: { readonly at: number; readonly bytes: number; readonly count: number };
   /** True if no more ids will be inserted: ids that the table lacks are unknown. */
   readonly complete: boolean;
 };
 
-/** Kernels that are a step by themselves: all kernels of readers except the parsers of lines. */
+/** Kernels that can be called directly as a `Step`: all reader kernels except the line parsers. */
 type StepKernel = Exclude<
   keyof typeof readerArguments,
   `parse_${string}` | 'table_profile' | 'table_words' | 'table_encode'
@@ -416,7 +419,7 @@ type StepKernel = Exclude<
 /** One kernel call over blocks that are already in the arena, with named arguments. `sums` makes several calls. */
 export type Step =
   | { [K in StepKernel]: { readonly op: K } & NamedArguments<K> }[StepKernel]
-  /** Adds up the columns of dense blocks, [rows, x] in pairs, into `stride` × f64. */
+  /** Computes the column sums of dense blocks, into `stride` × f64. `blocks` is a flat list of (rows, x) pairs. */
   | ({ readonly op: 'sums'; readonly blocks: readonly number[] } & Readonly<
       Record<'rows' | 'columns' | 'stride' | 'bytes' | 'sums', number>
     >);

@@ -62,7 +62,7 @@ function entryOf(
   throw broken(path, `${rule}, found ${JSON.stringify(entry)}`);
 }
 
-/** The tensors of a header; `bytes`: number of bytes after it. @throws ERR_CHECKPOINT */
+/** Parses the tensor entries of a header. `bytes`: size of the data after the header. @throws ERR_CHECKPOINT */
 export function readHeader(path: string, text: string, bytes: number): readonly TensorEntry[] {
   let header: Record<string, Entry> | null = null;
   try {
@@ -78,7 +78,7 @@ export function readHeader(path: string, text: string, bytes: number): readonly 
     .map(([name, entry]) => entryOf(path, name, { entry, bytes }));
 }
 
-/** Tensors by name, empty if missing. With `size` the tensor must exist and have `size` values or a multiple. */
+/** Looks up tensors by name; a missing one is empty. With `size`, the length must be a nonzero multiple of it. */
 export type Tensors = {
   floats(name: string, size?: number): Float32Array;
   integers(name: string, size?: number): Int32Array;

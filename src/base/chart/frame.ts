@@ -79,7 +79,7 @@ const digitWidth = 7;
 /** Tick labels of the x axis. If they would overlap, every second one is dropped. */
 function ticksBelow({ ticks }: Scale, across: (share: number) => number) {
   const all = ticks.map(({ place, text }) => {
-    // The first and the last number stay within the axis, clear of the numbers of the other axis.
+    // Align the labels at both ends inwards, so that they do not overlap the y axis's labels.
     const anchor = place > 0.98 ? 'end' : place < 0.02 ? 'start' : 'middle';
     const [x, width] = [across(place), digitWidth * text.length];
     const from = x - width * { start: 0, middle: 0.5, end: 1 }[anchor];

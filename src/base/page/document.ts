@@ -5,12 +5,12 @@ import { escaped } from './escaped.ts';
 
 declare const PERPETUUM_VERSION: string;
 
-/** The text of a cell, with the class that the style sheet has for it. */
+/** A table cell: its text, optionally with a CSS class in `mark`. */
 export type Cell = string | { readonly text: string; readonly mark: string };
 
 type PageParts = {
   readonly title: string;
-  /** Texts of `?page` imports. */
+  /** Style sheet and script, as strings from `?page` imports. */
   readonly style: string;
   readonly script: string;
   /** Markup. */
@@ -19,9 +19,9 @@ type PageParts = {
   readonly data?: unknown;
   /** The command that makes this page again. */
   readonly command?: string | undefined;
-  /** The script may ask the page's server for more. */
+  /** Allows the script to send requests to the page's server. */
   readonly connects?: boolean;
-  /** The script starts workers from texts in the page, which may compile WebAssembly. */
+  /** Allows the script to start workers from inline source, and to compile WebAssembly. */
   readonly hasWorker?: boolean;
 };
 

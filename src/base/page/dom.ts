@@ -1,4 +1,4 @@
-// Creates elements. Text only enters as text nodes and attributes, so nothing from a run is markup.
+// Creates DOM elements. Text is set only through text nodes and attributes, so a run's data is never parsed as HTML.
 type Attributes = Readonly<Record<string, string | number | boolean | undefined>>;
 
 export type Child = Node | string;
@@ -39,13 +39,13 @@ export function button(
 
 export const byId = (id: string): HTMLElement => document.getElementById(id)!;
 
-/** A row of a table: its name, and its cells, or their texts. */
+/** A table row with `name` as its header cell. Strings in `cells` are wrapped in `<td>`. */
 export function rowOf(name: Child, ...cells: readonly (HTMLElement | string)[]): HTMLElement {
   const all = cells.map((cell) => (typeof cell === 'string' ? h('td', {}, cell) : cell));
   return h('tr', {}, h('th', { scope: 'row' }, name), ...all);
 }
 
-/** A table of such rows, without a head if it needs none. */
+/** A table of rows from `rowOf`. It has no header row if `heads` is empty. */
 export function tableOf(heads: readonly string[], rows: readonly HTMLElement[]): HTMLElement {
   const names = heads.map((name) => h('th', { scope: 'col' }, name));
   const head = names.length === 0 ? [] : [h('thead', {}, h('tr', {}, ...names))];

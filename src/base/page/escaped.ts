@@ -1,4 +1,4 @@
-// Text in markup. In a file of its own, since scripts of pages need it, too.
+// Escapes text for HTML. It is a separate file because page scripts import it too.
 const entities: Readonly<Record<string, string>> = {
   '&': '&amp;',
   '<': '&lt;',

@@ -1,4 +1,4 @@
-// A command as a value: parsing, help, docs/reference and running follow from it. commands.ts lists all.
+// A command as a value, from which parsing, help, docs/reference and execution are derived. commands.ts lists them.
 import { shellText } from '../../base/format.ts';
 import type { Job } from '../../jobs/job.ts';
 import { listed } from '../../models/contract/unused.ts';
@@ -35,7 +35,7 @@ export type Command = {
   readonly about?: readonly string[];
   /** The options that are shown, in this order; the others need --help all. Without this field, all are shown. */
   readonly everyday?: readonly string[];
-  /** Paragraphs below the options, which they explain. */
+  /** Explanatory paragraphs, shown below the options. */
   readonly notes?: readonly string[];
   readonly examples?: readonly string[];
   readonly options: readonly CommandOption[];
@@ -46,14 +46,14 @@ export type Command = {
 };
 
 export type Line = {
-  /** The options of the command, and those of all commands. */
+  /** The command's own options, plus the options common to all commands. */
   readonly grammar: Grammar;
   readonly models: readonly ModelInfo[];
   /** Reads another command line, such as the one after `--`. */
   readonly parse: (argv: readonly string[]) => Request;
 };
 
-/** A command line, read by the options of its command. */
+/** A command line, parsed with its command's options. */
 export type Typed<O extends Options = Options> = {
   /** Positional arguments: files, folders, names. */
   readonly words: readonly string[];

@@ -50,7 +50,7 @@ export function defaultOf(option: CommandOption): string | undefined {
   return isSmall ? usual.toExponential() : String(usual);
 }
 
-/** An option of every training, with the meaning and default that it has for a model. */
+/** Adapts a common training option (--passes, --tolerance) to a model's own help text and default. */
 export function optionOf(model: ModelInfo, option: CommandOption): CommandOption {
   const { defaultPasses, tolerance } = model;
   if (option.name === 'passes') return { ...option, defaultText: String(defaultPasses) };
@@ -58,7 +58,7 @@ export function optionOf(model: ModelInfo, option: CommandOption): CommandOption
   return { name: option.name, ...tolerance };
 }
 
-/** The meaning of an option, its default, and if `ruled` its valid values. */
+/** An option's help entry, with its default. `ruled`: also show its valid range. */
 function optionMeaning(option: CommandOption, ruled: boolean): Meaning {
   const { type, minimum, maximum, choices = [] } = option;
   const numeric = type === 'number' || type === 'integer';

@@ -169,7 +169,7 @@ export const idleInput = (given: Given, data: readonly string[]): readonly strin
         'without FILE',
       );
 
-/** MODELDIR, and the arguments after it. `by`: the command that writes such models. */
+/** Splits the arguments into MODELDIR and the rest. `by`: the command that writes such models, for the error. */
 export function savedModel(
   [modelDirectory, ...data]: readonly string[],
   context: string,

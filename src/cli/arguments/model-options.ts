@@ -1,4 +1,4 @@
-// Options of a model, from its table, and those of a user's program.
+// Reads the options of a built-in model (from its option table) or of a user's program.
 import { assert } from '../../base/assert.ts';
 import type { ModelOptions, OptionSpec } from '../../models/contract/options.ts';
 import type { Given } from './option.ts';
@@ -51,7 +51,7 @@ export function givenOptions(
   return options;
 }
 
-/** True if --standardize is turned on by default. It is not with --lambda, which refers to the unscaled columns. */
+/** True if --standardize is turned on by default. --lambda prevents that, since it refers to the unscaled columns. */
 export function areAlike(
   { options }: { readonly options: readonly OptionSpec[] },
   given: Given,

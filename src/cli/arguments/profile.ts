@@ -20,7 +20,7 @@ type Asked = ValuesOf<typeof options>;
 
 /** Profiles kernels of the package. */
 export type KernelsRequest = Pick<Asked, 'list' | 'json'> & {
-  /** Parts of names; empty for all kernels. */
+  /** Substrings that select kernels by name; empty for all kernels. */
   readonly names: readonly string[];
 };
 

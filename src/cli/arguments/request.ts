@@ -13,7 +13,7 @@ export type ModelInfo = Pick<Model<Dataset>, 'name' | 'summary' | 'options' | 'd
 
 export type View = {
   readonly json: boolean;
-  /** Shows how a model was found, in addition to its quality. */
+  /** Shows details of the training, in addition to the model's quality. */
   readonly details: boolean;
   readonly quiet: boolean;
   readonly verbose: boolean;

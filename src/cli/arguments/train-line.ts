@@ -47,7 +47,7 @@ export const commandBefore = <O extends Options>({
   readonly example: string;
   /** Advice for the error if the wrapped command is not `train`. */
   readonly otherwise?: string;
-  /** `rest`: the training as it was typed. */
+  /** `rest`: the unparsed arguments of the training command. */
   readonly read: (
     typed: Pick<Typed<O>, 'options' | 'given'>,
     train: TrainingRequest,

@@ -50,7 +50,7 @@ export function withFile(name: string): string {
 
 const groups = [...inputGroups, ...trainGroups];
 
-/** The options of a training besides those of its model. */
+/** The general training options, without the model-specific ones. */
 export const ofTraining: readonly CommandOption[] = groups.flatMap(({ options }) => options);
 
 /** Options of a training that a model may replace by its own. */
@@ -140,7 +140,7 @@ export function watchOf(given: Given, log?: string): Pick<JobRequest, 'watch'> {
   return partOf('watch', { log, ...watch });
 }
 
-/** The model, its data, and the options that it is read with. */
+/** The model, the data files and the options on the command line. */
 type Asked = {
   readonly name: string;
   /** Undefined for a user's program whose options are not needed. */
@@ -162,8 +162,8 @@ function modelPart({ name, model, given }: Asked, set: readonly string[]) {
 const ofSteps = { ...ending, ...ofReads, partitions: true, ...watchOptions, log: true };
 
 /**
- * True for a built-in model with default options. For such trainings, the data size from which threads pay off has been
- * measured, so --threads is only an upper limit.
+ * True for a built-in model with default options. Benchmarks show how much data such a training needs before threads
+ * pay off, so --threads is only an upper limit.
  */
 function isUsual({ name, model, given }: Asked): boolean {
   if (isProgramPath(name)) return false;

@@ -76,7 +76,7 @@ export function isOption(argument: string): boolean {
   return /^-(-|[A-Za-z])/.test(argument);
 }
 
-/** Splits `--name=value` and `-h`; the rest of `--` handling is the caller's. */
+/** Splits `--name=value`, and expands short options such as `-h`. The caller handles a bare `--`. */
 function split(argument: string, grammar: Grammar): { name: string; attached?: string } {
   if (!argument.startsWith('--')) {
     const short = grammar.options.find((option) => `-${option.short}` === argument);

@@ -36,7 +36,7 @@ const page = 'topics.html';
 
 const textOf = (path: string) => attempt(() => readFileSync(path, 'utf8'));
 
-/** True if an earlier demo has saved this card. */
+/** True if this text of a model.json comes from an earlier demo. */
 function isDemoCard(text: string): boolean {
   try {
     const { options, training } = JSON.parse(text) as Partial<ModelCard>;

@@ -22,7 +22,7 @@ const missing = '—';
 const cells = ({ name, values }: Row) => [`  ${name}`, ...values.map((value) => value ?? missing)];
 
 function diffText(directories: readonly string[], runs: readonly [Logged, Logged]): string {
-  // `typed`, the names of the given options, is only for --json: released versions print it there.
+  // Hide `typed`, the names of the given options. Only --json shows it, for compatibility with released versions.
   const asked = differences(runs).filter(({ name }) => name !== 'typed');
   const same = 'They were asked for the same, on the same data, by the same version and machine.\n';
   const rows = [

@@ -7,7 +7,7 @@ import { findCompiler } from '../../profile/own/compiler.ts';
 
 const changedMs = (path: string) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
 
-/** Compiles FILE.ts to FILE.wasm and FILE.debug.wasm, if they are older. @throws ERR_CONFIG */
+/** Compiles FILE.ts to FILE.wasm and FILE.debug.wasm, if they are out of date. @throws ERR_CONFIG */
 async function build(source: string): Promise<string | undefined> {
   if (!existsSync(source)) {
     throw new SystemError('ERR_CONFIG', `${source} is not there\nname the source of a kernel`);

@@ -141,7 +141,7 @@ type Cramped = {
 };
 
 /**
- * Relaunches a training that does not fit into one process as several local processes. Retries if it then asks for
+ * Relaunches a training in several local processes, because it does not fit into one. Retries if it then needs even
  * more. --threads and --memory are divided among the processes, and the deadline keeps running.
  */
 export async function runSpread(

@@ -56,7 +56,7 @@ function requestOf(
   const watch = { also, ...(log !== undefined && { log }) };
   const train: TrainingRequest = {
     kind: 'job',
-    // `outElse` may hold the model of the first run.
+    // Drop `outElse`: that folder may hold the first run's model.
     job: { ...job, out, outElse: undefined },
     threads,
     deadlineMs,

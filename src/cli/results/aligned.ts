@@ -61,7 +61,7 @@ export function wrapped(text: string, width: number): string {
     .join('\n');
 }
 
-/** A text with a hanging indent: its later lines are as far to the right as the text after `first`. */
+/** Wraps a text with a hanging indent: `first` begins the first line, and later lines are indented by its width. */
 export function hanging(first: string, text: string, width: number): string {
   const indent = widthOf(first);
   return first + linesOf(text, width - indent).join(`\n${' '.repeat(indent)}`);
@@ -111,6 +111,6 @@ export type Look = {
   readonly details: boolean;
   /** Prints the result alone, without advice and without the paths of written files. */
   readonly quiet?: boolean;
-  /** How this command is typed here, if not as `perpetuum`. */
+  /** Name of the executable in suggested commands, if not `perpetuum`: `npx perpetuum`. */
   readonly program?: string | undefined;
 };

@@ -115,7 +115,7 @@ function othersDoubt({ others }: Unseen): Doubt | undefined {
 export const doubtsOf = (unseen: Unseen, label = ''): readonly Doubt[] =>
   [doubtOf(unseen, label), othersDoubt(unseen)].filter((doubt) => doubt !== undefined);
 
-/** True if hardly any row is wrong where a trivial guess often is. */
+/** True if the model makes almost no errors, although a trivial guess makes many. */
 function isAlmostPerfect(report: Report): boolean {
   if (report.kind === 'numbers') {
     const { loss, meanAbsoluteError, guess } = report;

@@ -6,7 +6,7 @@ import { fittedText, wrapped } from './aligned.ts';
 
 const isNumber = (cell = '') => Number.isFinite(Number(cell.replace(/ %$/, '')));
 
-/** `rows`: number of all predictions. */
+/** `rows`: total number of predicted rows, shown or not. */
 export function glanceText({ columns, rows: shown, by }: Glance, rows: number, width: number) {
   const isText = (i: number) => i === 0 || !shown.every((cells) => isNumber(cells[i]));
   const left = new Set([...columns.keys()].filter(isText));

@@ -65,7 +65,7 @@ function numbersText(report: NumberReport, details: boolean): string {
   return `${head}\n${tableText([['true value', 'rows', 'off by', 'too high or low'], ...rows])}`;
 }
 
-/** `which`: describes the rows. */
+/** `which`: a phrase that says which rows were evaluated. */
 type Look = { readonly width: number; readonly details: boolean; readonly which?: string };
 
 /** The whole evaluation; without `details` a few lines. */

@@ -1,4 +1,4 @@
-// Prints the result of a training: the quality of the model, and next steps. With --details also how it was found.
+// Prints the result of a training: the quality of the model, and next steps. --details adds facts about the run.
 import {
   bytesText,
   metricText,
@@ -25,13 +25,13 @@ import { factorsText } from './factors.ts';
 import { topicsText } from './topics.ts';
 import type { Unseen } from '../../jobs/unseen-types.ts';
 
-/** The request that ended the training early, and the last pass. */
+/** Says which signal or deadline ended the training early, and after how many passes. */
 function stoppedText({ stoppedEarly, passes }: TrainDone): string {
   const by = stoppedEarly === 'deadline' ? 'by --deadline' : `by ${stoppedEarly}`;
   return `${by}, after ${numberText(passes)} ${passes === 1 ? 'pass' : 'passes'}`;
 }
 
-/** Explanations for a solver that ended by itself: more passes would not help. */
+/** Messages for a solver that stalled or diverged, so that more passes would not help. */
 const stalls: Readonly<Record<Stall, string>> = {
   rounding: 'no step lowers the objective any more, so give a larger --tolerance',
   divergence: 'it diverged, so more --passes do not help',
@@ -220,7 +220,7 @@ function nextText(done: TrainDone, job: TrainJob, program = 'perpetuum'): string
     const words = [program, command, shellText(out), rest, ...how];
     return { typed: words.filter((word) => word !== '').join(' '), why };
   });
-  // Long commands are on a line of their own, so that others stay on the screen.
+  // Cap the padding, so that one long command does not push the other descriptions off the screen.
   const width = Math.min(50, Math.max(...lines.map(({ typed }) => typed.length)));
   const text = lines.map(({ typed, why }) => `${typed.padEnd(width)}   ${why}`);
   return `\nNext:  ${text.join('\n       ')}\n`;
@@ -228,7 +228,7 @@ function nextText(done: TrainDone, job: TrainJob, program = 'perpetuum'): string
 
 type Predicted = NonNullable<Learnt['label']>;
 
-/** The predicted column, and the number of others. */
+/** Says which columns the model predicts, and from how many input columns. */
 function learntText({ learnt }: TrainDone): string {
   if (learnt === undefined) return '';
   const { label, targets = label ? [label] : [], columns } = learnt;
@@ -237,7 +237,7 @@ function learntText({ learnt }: TrainDone): string {
   return `Predicts ${targets.map(labelText).join('; ')} from ${from}.${wantedText(label)}\n\n`;
 }
 
-/** The class of interest, and how to ask about the other. */
+/** Names the positive class, and the option that selects the other class. */
 function wantedText({ wanted, classes = [] }: Partial<Predicted> = {}): string {
   if (wanted === undefined) return '';
   const others = classes.filter((label) => label !== wanted);

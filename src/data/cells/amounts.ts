@@ -38,7 +38,7 @@ const SPANS = [
 /** FLAG: letter flags of statistics offices and laboratories. RAISED: trailing superscripts, arrows and (p). */
 const FLAG = /^([bcdefnprsuz]{1,3}|H{1,2}|L{1,2}|HI|LO|N|A)$/;
 const RAISED = /(?: *(?:\([a-z]{1,2}\)|[↑↓↗↘▲▼△▽]|[¹²³⁰-⁹ᵃ-ᶿ]+))+$/u;
-/** A multiple and a currency may stand together: 万円. */
+/** A number with a suffix. A multiplier may be followed directly by a currency: 万円. */
 const AMOUNT =
   /^(?:[A-Z]{1,3}|Rs|Rp|kr)?\.? ?([^\p{L}]*\d[^\p{L}]*?)( *)([^\P{L}円元원]+?)[円元원]?\.?(?: *[$%]| +[A-Z]{3}| *(?:USD|EUR|GBP|CHF|SEK|NOK|DKK|kr))?$/u;
 
@@ -58,7 +58,7 @@ const AT_LEAST = /(?<=\d\d|\d[KMB])\+$/i;
 /** What sellers write beside a price: 1299:-, € 450.000 k.k., £500 ono, ab 12 €. */
 const REMARK =
   /(?<=\d):-+$|(?<=\d) *(?:k\.?k\.?|v\.o\.n\.?|VH?B|FP|o\.?[nb]\.?o\.?)$|^(?:ab|from|desde|vanaf|à partir de) +(?=\$|.*\$$)/i;
-/** Minutes for a distance: 4:25 /km */
+/** A pace, in minutes per kilometre or mile: 4:25 /km */
 const PACE = /^(\d+):([0-5]\d) *(?:min)? *\/ *(?:km|mi)$/i;
 /** Times of day that no kernel parses: 14.30 Uhr, 14h30. */
 const CLOCK = /^(\d+)(?:(?:[:.]([0-5]\d))? *Uhr| ?h ?([0-5]\d))$/i;
@@ -76,7 +76,7 @@ const SIDE = /(?:(?<=[.,]\d\d) *([SH])|(?<=\d) *([DC][Rr])\.?|(?<=['′’"″�
 const FRACTION = /^(?:([-+]?\d+)[ -])?([-+]?\d{1,2})\/(2|3|4|5|6|8|10|16|32|64)["”]?$/;
 
 export type Amount = {
-  /** The number without its multiple; `factor`: this multiple. */
+  /** The number and its multiplier: 60.7M has the digits '60.7' and the factor 1e6. */
   readonly digits: string;
   readonly factor: number;
   /** A fraction to add to the number: the half of 7 1/2. */
@@ -154,8 +154,8 @@ export function negativeIn(cells: readonly string[]): string | undefined {
 }
 
 /**
- * The number in a text with a multiple or a flag, or in several parts; NaN for any other text. `negative`: the letter
- * that negative numbers of the column have.
+ * Parses a number that has a multiplier, a flag or several parts; NaN for any other text. `negative`: the suffix that
+ * marks negative numbers in this column.
  */
 export function amountOf(text: string, decimal: ',' | '.', negative?: string): number {
   const size = negative === undefined ? text : withoutSide(text);

@@ -31,7 +31,7 @@ export function numberOf(text: string, decimal: Decimal): number {
   // 1.299,- has no cents: the comma before the hyphen is a decimal sign.
   const cents = /^[.,]/.exec(behind)?.[0];
   if (inside === undefined && cents !== undefined && cents !== decimal) return NaN;
-  // A number has one sign.
+  // Keep a trailing sign if there is also a leading one, so that the test below rejects the text.
   const body = inside ?? (before === '' || cents !== undefined ? digits : digits + behind);
   const { number, group } = forms[decimal];
   if (!number.test(body)) return NaN;
@@ -63,7 +63,7 @@ const UNIT_LAST = new RegExp(
 );
 const MEASURE_LENGTH = 48;
 
-/** The number in a text with a limit, or with a unit, which must be the column's unit. */
+/** Parses a measurement such as < 0.1, ca. 5 or 8.2 kg. A unit must match the column's `unit`. */
 export function measureOf(text: string, decimal: Decimal, unit: string | undefined): number {
   if (text.length > MEASURE_LENGTH) return NaN;
   const plain = text.replace(FORMULA, '$1').replace(LIMIT, '');

@@ -45,7 +45,7 @@ function monthNames(): ReadonlyMap<string, string> {
   return found;
 }
 
-/** The year before each Japanese era. */
+/** Offsets that convert the year of a Japanese era to a Gregorian year. */
 const ERAS: Readonly<Record<string, number>> = { 令和: 2018, 平成: 1988, 昭和: 1925 };
 
 type Rewrite = readonly [form: RegExp, by: string | ((...found: string[]) => string)];
@@ -62,7 +62,7 @@ function weekDay(year: string, week: string, day: string): string {
 const REWRITES: readonly Rewrite[] = [
   [/^\[([^\]]*)\]?$/, '$1'],
   [/^(\p{L}{3,}\.?) ?'(\d\d)$/u, (_, month = '', year = '') => `${month} ${fullYear(year)}`],
-  // Dates of .NET; and below, Java's names of time zones.
+  // .NET dates: /Date(983664000000)/. The next rule strips Java's time zone names.
   [
     /^\/Date\((-?\d{1,15})(?:[+-]\d{4})?\)\/$/,
     (_, milliseconds) => new Date(Number(milliseconds)).toISOString(),
@@ -112,7 +112,7 @@ const REWRITES: readonly Rewrite[] = [
     (name) => (months ??= monthNames()).get(name.toLowerCase()) ?? name,
   ],
   [/(\d{4}) ?[грr]\.?(?!\p{L})/u, '$1'],
-  // A weekday in front, or another word before a whole date.
+  // Strips a leading weekday, or any other word before a complete date.
   [/^\p{L}*[^\0-\x7f]\p{L}*\.?,? +(?=\d)/u, ''],
   [/^\p{L}+\.?,? +(?=\d\d?[-/. ]+(?:\d\d?|\p{L}{3,})[-/., ]+\d\d(?:\d\d)?(?!\d))/u, ''],
   // Words and signs before the time, and times such as 23h34.

@@ -38,8 +38,8 @@ type Loading = {
 };
 
 /**
- * The words of the corpus, and a map from the words of the blocks to the words of the corpus. `shift`: number of the
- * first word in the blocks.
+ * Returns the corpus's vocabulary, and a map from the word ids in the blocks to vocabulary indices. `shift`: the id of
+ * the first word in the blocks.
  */
 async function wordsOf(loading: Loading, counted: number, shift: number) {
   const { session, options, vocabulary } = loading;
@@ -134,7 +134,7 @@ async function placeTriples(
 
 const anyId = 2 ** 31 - 2;
 
-/** A file of entries with its sizes, which are computed from the entries if the file does not state them. */
+/** Adds the matrix dimensions to a probe. They are computed from the entries if the file does not state them. */
 async function sizedOf({ session, vocabulary, options }: Loading, probe: Probe): Promise<Probe> {
   const { unsized, ...shape } = probe.shape as MtxShape;
   if (unsized === undefined) return probe;

@@ -41,7 +41,7 @@ export async function labelledBlocks(
     if (!optional) throw thrown;
   });
   const found = texts && classesIn(texts, known);
-  // A piece keeps at most `classesMax` values, so a full count may hide more.
+  // A piece keeps at most `classesMax` distinct labels, so reaching that count may mean that there are more.
   const kept = optional && found?.classes.length === limits.classesMax ? undefined : found;
   await renumber(session, pieces, kept?.numberOf ?? (() => -1));
   const hasNames = named && session.spill === undefined;
@@ -56,7 +56,7 @@ export async function labelledBlocks(
   return { documents: rows, blocks, named, classes, warnings, ...(!kept && { isLeftOut: true }) };
 }
 
-/** The documents of this host, and the number of the first. */
+/** Selects this host's documents, and returns them with the index of the first one. */
 export function ownDocuments(
   session: Session,
   corpus: { readonly documents: number; readonly path: string; blocks: readonly RawBlock[] },
@@ -130,9 +130,9 @@ type Counted = 'kind' | 'first' | 'tokens' | 'nonzeros' | 'blocks' | 'names' | '
 export type RawCorpus = Omit<Corpus, Counted> & {
   /** Blocks of all documents; the blocks of other hosts have offsets of 0. */
   readonly blocks: readonly RawBlock[];
-  /** Number of the first word in the blocks; 0 with a map. */
+  /** Id of the first vocabulary word in the blocks; 0 if `map` is set. */
   readonly shift: number;
-  /** Address of a map from the words in the blocks to the words of the corpus, −1: unknown; 0 without a map. */
+  /** Address of a map from the blocks' word ids to vocabulary indices (−1 for unknown words); 0 without a map. */
   readonly map: number;
   /** True if words were selected by their frequency: omitted words are then no cause for a warning. */
   readonly chosen: boolean;
@@ -147,7 +147,7 @@ export type RawCorpus = Omit<Corpus, Counted> & {
 
 export type LoadedCorpus = Corpus & {
   readonly format: Format;
-  /** Documents without a word, of the whole corpus. */
+  /** Number of empty documents in the whole corpus. */
   readonly empty: number;
   /** Warnings about documents or words that were left out or not understood. */
   readonly warnings: readonly string[];

@@ -34,7 +34,7 @@ export function documentColumns(probe: Probe, options: CorpusOptions): DocumentC
   if (hasCounts(probe, options)) {
     const [name, label] = [find(options.nameColumn, 'name-column'), labelBy([])];
     const found = shape.counts!;
-    // If an option takes the column that was detected for the other role, the two roles swap columns.
+    // If an option picks the detected name column as the label, or the reverse, the two columns swap roles.
     const other = (own: number, beside: number, taken: number) =>
       own >= 0 && own === taken ? beside : own;
     return {

@@ -133,7 +133,7 @@ export async function numberWords(
     readonly path: string;
     readonly documents: number;
     readonly blocks: readonly RawBlock[];
-    /** This host has counted the documents of all hosts. */
+    /** True if this host's counts already cover the documents of all hosts. */
     readonly alone?: boolean;
   },
 ) {

@@ -32,7 +32,10 @@ async function knownWords(session: Session, { like, vocabulary }: CorpusOptions)
   throw new SystemError('ERR_CONFIG', `${rule}; train with --vocabulary`);
 }
 
-/** Bits of `lenient` in the rules. Times `PASSED`, they flag skipped cells in the notes: assembly/parse/text.ts. */
+/**
+ * Bits of `lenient` in the rules. If the kernel ignores an invalid date or label, it sets bit × `PASSED` in the notes:
+ * assembly/parse/text.ts.
+ */
 const passed = { dates: 1, labels: 2 };
 const PASSED = 2048;
 

@@ -12,7 +12,7 @@ const interlaced = [
   [1, 2],
 ] as const;
 
-/** Numbers of the picture's lines, in the order of the file. */
+/** Indices of the image's rows, in the order in which the file stores them. */
 function linesOf(height: number, isInterlaced: boolean): readonly number[] {
   const passes = isInterlaced ? interlaced : ([[0, 1]] as const);
   return passes.flatMap(([first, step]) =>

@@ -131,7 +131,7 @@ function liesOnItsSide(segment: Buffer): boolean {
   return (tags?.(274)[0] ?? 1) >= 5;
 }
 
-/** Markers C0 to CF begin a frame, except the markers of tables. */
+/** True for a JPEG start-of-frame marker: C0 to CF, except C4, C8 and CC. */
 const isFrame = (marker: number) =>
   marker >= 0xc0 && marker <= 0xcf && ![0xc4, 0xc8, 0xcc].includes(marker);
 
@@ -177,7 +177,7 @@ function sizeOfBmp(read: Reader): ImageShape | undefined {
   return { width, height, channels: bits <= 8 && areGrey(colours, 4) ? 1 : 3 };
 }
 
-/** Bytes of the colour table that the flags of a GIF's screen or image announce; 0 if there is none. */
+/** Size of a GIF colour table in bytes, from the flags of a screen or image descriptor; 0 if there is none. */
 export const gifColourBytes = (flags: number): number =>
   flags < 0x80 ? 0 : 3 * 2 ** ((flags & 7) + 1);
 

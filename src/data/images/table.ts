@@ -33,7 +33,7 @@ type Find = (cell: string) => readonly NamedFile[];
 
 const withoutFolders = (name: string) => name.slice(name.lastIndexOf('/') + 1);
 
-/** Indexes the images under a folder by name, also without folders or extension: Kaggle's tables omit both. */
+/** Indexes the images under a folder by path and by bare name, since Kaggle's tables omit folder and extension. */
 async function finderIn(folder: string): Promise<Find> {
   const whole = new Map<string, readonly NamedFile[]>();
   const known = new Map<string, NamedFile[]>();
@@ -107,7 +107,7 @@ async function linesOf(
     : rows;
 }
 
-/** The cells of a line with its number, from 1. */
+/** The cells of a line, and its 1-based line number. */
 type Split = { readonly line: number; readonly cells: readonly string[] };
 
 /** Index of the column of file names, or −1. */

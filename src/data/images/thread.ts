@@ -8,7 +8,7 @@ import { shapeOfImage } from './header.ts';
 import { headOf, withBytes, type ByteSource, type Bytes } from '../bytes.ts';
 import type { Pixels } from './pixels.ts';
 
-/** Most files have their size in their first kilobytes. */
+/** Most files state the image's dimensions within this many leading bytes. */
 const HEAD_BYTES = 4096;
 
 /** Smallest difference from white that counts as visible, as a fraction of the full range. */

@@ -54,7 +54,7 @@ export async function renumber(
     const numbers = here ? labelTexts(labels).map(numberOf) : [];
     await breathe(numbers.length);
     if (numbers.every((to, from) => to === from)) continue;
-    // The cell before the map is for rows without a label, −1.
+    // Unlabelled rows have target −1, so the map gets an extra entry at index −1.
     const at = placeIntegers(arena, [-1, ...numbers]);
     steps.push({ op: 'i32_remap', n, map: at + 4, from: target, to: target });
   }
@@ -122,7 +122,7 @@ export function alikeText(
   return `${rule}; ${remedy} them ${groups.length}`;
 }
 
-/** True if all labels are numbers. A code such as 01 is not a number, nor are versions: 1.1 together with 1.10. */
+/** True if all labels are numbers. Codes such as 01 are not, and neither are versions such as 1.1 beside 1.10. */
 function areNumbers(labels: readonly string[]): boolean {
   const values = new Map<number, string>();
   return labels.every((text) => {

@@ -167,7 +167,7 @@ export function violationError(plan: FilePlan, lines: number, violation: Violati
   return errorAt(probe.path, line, violation.column, rule, found + assumed(probe));
 }
 
-/** True if a task's first row is below the previous task's last row. Neither task can see this by itself. */
+/** True if a task's first row index is less than the previous task's last. Neither task can see this by itself. */
 function isBehind({ pieces }: ParseResult, { rules }: FilePlan, last: number): boolean {
   return 'ordered' in rules && (pieces[0]?.lowest ?? last) < last;
 }

@@ -69,7 +69,7 @@ async function textsOf(session: Session, table: number): Promise<IdTexts> {
   return { at, bytes: written >>> 0, table };
 }
 
-/** Turns the entries in `columns`, which are in file order, into numbers. */
+/** Replaces each table entry in `columns` by the final number of its id. `columns` must be in file order. */
 export async function numberIds(
   session: Session,
   table: number,

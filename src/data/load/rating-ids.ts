@@ -11,7 +11,7 @@ import type { RatingsOptions } from './rating-options.ts';
 import { integerPlan, namedPlans, leftOut, sideIn, type Side } from './rating-plans.ts';
 import type { Session } from './session.ts';
 
-/** The ids of one side in all blocks. */
+/** The user or item column of every block. */
 const idsIn = (pieces: readonly Piece[], side: Side): IdColumn[] =>
   pieces.map(({ rows: n, target, index }) => ({ n, at: side === 'user' ? target : index }));
 

@@ -119,7 +119,7 @@ function asNamed(probe: Probe): Probe {
   return { ...probe, shape: { kind: 'ratings', ...form, names: [], notes: [], marks: [] } };
 }
 
-/** Maximum share of unreadable lines. A file with at least `oneIn` lines may always have one. */
+/** Maximum share of unreadable lines. One such line is always tolerated in a file of at least `oneIn` lines. */
 const wrongMax = 0.01;
 const oneIn = 20;
 /** Limit on the share of lines with a missing cell. Beyond it, the wrong column has probably been chosen. */

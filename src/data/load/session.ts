@@ -34,7 +34,7 @@ const STEP_ELEMENTS = 1 << 20;
 export type Host = {
   readonly arena: Arena;
   readonly pool: LoaderPool;
-  /** The hosts that share the load of these files. Default: only this host. */
+  /** The hosts that load these files together. Default: only this host. */
   readonly world?: World | undefined;
 };
 
@@ -112,7 +112,7 @@ function elementsOf(step: Step): number {
   return 'n' in step ? step.n : 'columns' in step ? step.rows * step.columns : STEP_ELEMENTS;
 }
 
-/** Steps in groups that take about the same time. */
+/** Batches steps into groups of about equal work. */
 function groups(steps: readonly Step[]): Step[][] {
   const all: Step[][] = [];
   let room = 0;

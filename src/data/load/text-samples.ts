@@ -53,7 +53,7 @@ const libsvmNotes = (found: number, isTraining: boolean): string[] =>
     .slice(isTraining ? 0 : 1)
     .flatMap(([bits, text]) => ((found & bits) === bits ? [text] : []));
 
-/** The fields common to all sketches, the size estimates of samples before they are loaded. */
+/** The fields common to all sketches. A sketch estimates the size of the samples before they are loaded. */
 export const sketched = (
   { rows, nonzeros, classes }: Pick<Sampled, 'rows' | 'nonzeros' | 'classes'>,
   labels: Labelling,

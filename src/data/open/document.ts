@@ -30,7 +30,7 @@ const isMail = (bytes: Buffer) =>
 
 export type Document = {
   readonly text: string;
-  /** Its encoding was guessed. */
+  /** True if the text's encoding was guessed. */
   readonly isGuessed: boolean;
 };
 

@@ -89,7 +89,7 @@ function createJoiner(path: string, delimiter: string) {
     return text;
   };
   return {
-    /** Lines with their line feeds. */
+    /** `text` must consist of whole lines, each with its line feed. */
     push(text: string): string {
       if (open === undefined && !text.includes(QUOTE)) {
         for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) number += 1;

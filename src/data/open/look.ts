@@ -26,7 +26,7 @@ export type Look = {
   readonly known: number;
 };
 
-/** A workbook in an archive in an archive has three layers; more do not occur in real data. */
+/** Maximum layers to unwrap. Real data has at most three, such as a workbook inside two nested archives. */
 const LAYERS_MAX = 5;
 /** Source format (see `Text.was`) of a table that is built from one text file per row. */
 export const TEXTS = 'a folder of texts';
@@ -166,8 +166,8 @@ async function sizeAt({ files, control, tell, given }: Session, path: string) {
 }
 
 /**
- * Index of the label column in a file of labels and an optional row index; −1 for any other file. If the rows are
- * shuffled, the index does not ascend, so the data file must have an index column too.
+ * Position of the label column in a file that has only labels and an optional index column; −1 for any other file.
+ * An index column must ascend, unless the data file has one too: the rows may have been shuffled.
  */
 function labelsIn({ headings, fields, rising = [] }: CsvShape, data: CsvShape): number {
   if (fields === 1) return 0;

@@ -9,7 +9,7 @@ import { withoutBackslashes } from './quotes.ts';
 import type { Talk } from '../../base/together.ts';
 import type { Probe, FileForm } from '../probe/shapes.ts';
 
-/** Bits of a cell; assembly/parse/oddities.ts has the first three, too. */
+/** Bit flags for the state of a file's text. assembly/parse/oddities.ts defines the first three, too. */
 export const oddity = {
   notUtf8: 1,
   notComposed: 2,
@@ -39,7 +39,7 @@ export function note(cell: SharedArrayBuffer, bits: number): void {
 
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** Exact check for text that the kernel flags as possibly not NFC: Indic vowels and Hangul often are NFC. */
+/** Exact NFC check of text that the kernel has flagged. Indic vowels and Hangul are often false positives. */
 function lookClosely(text: Uint8Array): number {
   try {
     const decoded = strict.decode(text);

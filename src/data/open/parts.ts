@@ -13,7 +13,7 @@ type Role = 'train' | 'val' | 'test' | 'new';
 
 type Part = {
   readonly role: Role;
-  /** Relative path of the folder that holds its class folders: `train`, `seg_train/seg_train`. */
+  /** Relative path of the folder with this split's class folders: `train`, `seg_train/seg_train`. */
   readonly at: string;
   /** The part has a folder for each class. */
   readonly hasClasses: boolean;

@@ -32,7 +32,8 @@ export function leftOpen(line: string, delimiter: string, at: number): number {
 }
 
 /**
- * True if the quote at `at` opens a field: text follows it, and a delimiter (in TSV, or the line start) precedes it.
+ * True if the quote at `at` opens a field: a delimiter precedes it, and text follows it. In TSV the quote may also
+ * begin the line.
  */
 function opensField(line: string, delimiter: string, at: number): boolean {
   const next = line[at + 1];

@@ -35,7 +35,7 @@ function zeros(text: Buffer): Wrapping | undefined {
 function isOdd({ text, whole }: Start): boolean {
   let end = text.length;
   if (!whole) {
-    // The head may have cut the last character off.
+    // The head may end in the middle of a UTF-8 character, so drop the last one.
     while (end > text.length - 3 && ((text[end - 1] ?? 0) & 0xc0) === 0x80) end -= 1;
     if ((text[end - 1] ?? 0) >= 0xc0) end -= 1;
   }
