@@ -68,6 +68,15 @@ const shares: Readonly<Record<string, Kind>> = {
       ...words('--lambda 1e-4'),
     ],
   },
+  svm: {
+    unit: 'entries in 2 million columns, 5 classes',
+    size: 18_000_000,
+    args: (entries) => [
+      'svm',
+      randomRows(data, { rows: entries / 50, columns: entries / 9, classes: 5, value: 0.14 }),
+      ...words('--lambda 1e-4'),
+    ],
+  },
   program: {
     unit: 'rows of 256 numbers in a table',
     size: 2_000_000,
@@ -124,12 +133,22 @@ const tiny = 4000;
 /** The bound on each host's memory: 1.3 times its share of model and data, and 250 MB. */
 const boundOf = (bytes: number, hosts: number) => (1.3 * bytes) / hosts + 250e6;
 
+/** Trains on each number of hosts in turns. Returns for each the least time, and the memory of the largest run. */
+function inTurns(casts: readonly number[], args: readonly string[]): readonly Used[] {
+  const turns = Array.from({ length: parameter('turns', 1, 3) }, () =>
+    casts.map((hosts) => trainOn(hosts, args, folder)),
+  );
+  return casts.map((_, i) => {
+    const runs = turns.map((turn) => turn[i]!).sort((a, b) => b.bytes[0]! - a.bytes[0]!);
+    return { ...runs[0]!, seconds: Math.min(...runs.map(({ seconds }) => seconds)) };
+  });
+}
+
 function measureShares(): void {
   const casts = smoke ? [1, 2] : [1, 2, 4];
-  const onAll = (args: readonly string[]) => casts.map((hosts) => trainOn(hosts, args, folder));
   const rows = chosenOf(shares).flatMap(([name, { unit, size, args }]) => {
-    const starts = onAll(args(tiny));
-    const used = onAll(args(parameter('size', 2 * tiny, size)));
+    const starts = inTurns(casts, args(tiny));
+    const used = inTurns(casts, args(parameter('size', 2 * tiny, size)));
     const work = used.map(({ seconds }, i) => seconds - starts[i]!.seconds);
     const held = used[0]!.bytes[0]! - starts[0]!.bytes[0]!;
     return used.map(({ bytes, done }, i) => [
@@ -150,15 +169,20 @@ const cellsOf = ({ done, bytes, seconds }: Used) =>
   done === undefined ? ['refused', ''] : [megabytes(bytes), digits(seconds)];
 
 /** A process that recommends with the saved model of so many users. */
-function measureService(users: number): void {
+function serviceOf(users: number): string[] {
   const { output, failed } = run(process.execPath, [built('recommender.js'), model, `${users}`]);
   if (failed) throw new Error(output);
   const { bytes, ms } = JSON.parse(output) as { readonly bytes: number; readonly ms: number };
   const saved = readdirSync(model).reduce((sum, file) => sum + statSync(join(model, file)).size, 0);
+  return [megabytes([saved]), megabytes([bytes]), digits(ms)];
+}
+
+/** Measures the saved model, and beside it a tiny one, which shows what Node and the library take by themselves. */
+function measureService(users: number): void {
+  const large = serviceOf(users);
+  trainOn(1, largest['mf']!.args(tiny), folder);
   const header = ['MB of the model', 'MB of the process', 'ms for a user, median'];
-  table('A service with the largest mf', header, [
-    [megabytes([saved]), megabytes([bytes]), digits(ms)],
-  ]);
+  table('A service with the largest mf, and with a tiny one', header, [large, serviceOf(tiny)]);
 }
 
 function measureLargest(): void {

@@ -5,7 +5,7 @@ import { histogramBytes, roomOf, type Team } from './team.ts';
 import type { Node, Split, Sums } from './tree.ts';
 import type { Turn } from './worker.ts';
 
-/** Minimum gain of a split, relative to the node's value. Smaller gains are rounding errors. */
+/** Minimum gain of a split. Smaller gains are rounding errors. */
 const leastGain = 1e-10;
 
 type Found = { readonly sums: Sums; readonly split: Split | undefined };
