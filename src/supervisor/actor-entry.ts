@@ -40,10 +40,15 @@ export function serveActor(make: (boot: Boot) => object, keep?: () => void): voi
   const port = parentPort;
   assert(port !== null, 'an actor is a thread');
   const serve = (boot: Boot) => {
-    const tell = (message: KeptMessage) => port.postMessage(message);
+    const tell = (message: KeptMessage, moved: ArrayBuffer[] = []) =>
+      port.postMessage(message, moved);
     const actor = make({
       ...boot,
-      keep: (kept) => tell({ kept }),
+      keep: (kept) =>
+        tell(
+          { kept },
+          Object.values(kept.parts).map(({ buffer }) => buffer as ArrayBuffer),
+        ),
       file: (filing) => tell({ filing }),
     });
     // Only the first worker saves compiled code, since all workers run the same code.

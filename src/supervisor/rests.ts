@@ -52,12 +52,26 @@ async function bringTogether(
   for (const [host, ofHost] of (rank === 0 ? heads : []).entries()) {
     let at = 0;
     for (const [i, { name, from, bytes, whole: size }] of ofHost.entries()) {
-      whole[name] ??= new Uint8Array(new SharedArrayBuffer(size));
+      whole[name] ??= new Uint8Array(size);
       whole[name].set(host === 0 ? own[i]! : all[host]!.subarray(at, at + bytes), from);
       at += bytes;
     }
   }
   return whole;
+}
+
+/**
+ * Shared arrays for the parts from which a run continues, so that its threads need no copies. Every rest reuses them: V8
+ * frees shared buffers too late.
+ */
+function openRooms() {
+  const rooms = new Map<string, Uint8Array>();
+  return (name: string, bytes: number): Uint8Array => {
+    const known = rooms.get(name);
+    const room = known?.length === bytes ? known : new Uint8Array(new SharedArrayBuffer(bytes));
+    rooms.set(name, room);
+    return room;
+  };
 }
 
 /** Runs a program to its end, saving and restarting it at every rest. */
@@ -70,6 +84,7 @@ export async function runWithRests(
   const mark = host.arena.mark();
   let before: RunResult | undefined;
   let { resume } = request;
+  const roomFor = openRooms();
   for (;;) {
     const goesOn = before !== undefined;
     const done = joined(before, await host.run(program, { ...request, resume, goesOn }, hooks));
@@ -86,7 +101,7 @@ export async function runWithRests(
       const { parts, pass } = keptOf({ plan, program })!;
       const { arena } = host;
       const places = placesOf(plan);
-      const own = copyParts(arena, places, parts);
+      const own = copyParts(arena, places, parts, roomFor);
       const last = Math.floor(first.clocks / pass);
       const kept = {
         clock: last * pass,

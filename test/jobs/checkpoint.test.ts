@@ -144,4 +144,17 @@ test('checkpoint: SIGUSR1 writes one, and the run goes on', () =>
     assert.match(ended.err, /the state after pass \d+ is saved in state/);
   }));
 
+test('checkpoint: states that are written leave no garbage behind (100 states of 12 MB)', () =>
+  withFolder(async (folder) => {
+    const lines = Array.from({ length: 60_000 }, (_, user) => `${user} ${user % 499} ${user % 5}`);
+    writeFileSync(join(folder, 'ratings'), lines.join('\n'));
+    const job = ['train', 'mf', 'ratings', '--rank', '48', '--passes', '100', '--threads', '2'];
+    const peakOf = async (more: readonly string[]) =>
+      lastEvent(await perpetuum([...job, '--json', ...more], folder))['memoryBytesMax'] as number;
+    const more =
+      (await peakOf(['--checkpoint', 'state', '--every', '0.001s'])) - (await peakOf([]));
+    // V8 collects after 64 MiB on each of the two threads that hold a state; two more states are in use.
+    assert.ok(more < 2e8, `${Math.round(more / 1e6)} MB more`);
+  }));
+
 test.run();

@@ -90,15 +90,16 @@ export function placesOf(plan: RunPlan): Places {
   return new Map([...own, ...lastingPlaces(plan)]);
 }
 
-/** Copies bytes into a SharedArrayBuffer, which passes between threads and supervisor without another copy. */
-export function copyOf({ u8 }: Arena, at: number, bytes: number): Uint8Array {
-  const taken = new Uint8Array(new SharedArrayBuffer(bytes));
-  taken.set(u8.subarray(at, at + bytes));
-  return taken;
-}
-
-/** Copies the first bytes of the named parts. @throws ERR_PROGRAM for parts that the run does not have */
-export function copyParts(arena: Arena, places: Places, parts: Parts): Kept['parts'] {
+/**
+ * Copies the first bytes of the named parts, each to the array that `roomFor` returns.
+ * @throws ERR_PROGRAM for parts that the run does not have
+ */
+export function copyParts(
+  { u8 }: Arena,
+  places: Places,
+  parts: Parts,
+  roomFor = (_name: string, bytes: number): Uint8Array => new Uint8Array(bytes),
+): Kept['parts'] {
   return Object.fromEntries(
     Object.entries(parts).map(([name, bytes]) => {
       const place = places.get(name);
@@ -109,7 +110,9 @@ export function copyParts(arena: Arena, places: Places, parts: Parts): Kept['par
         const rule = `"${name}" has ${place.bytes} bytes`;
         throw new SystemError('ERR_PROGRAM', `keeps: ${rule}, got ${bytes}`);
       }
-      return [name, copyOf(arena, place.at, bytes)];
+      const copy = roomFor(name, bytes);
+      copy.set(u8.subarray(place.at, place.at + bytes));
+      return [name, copy];
     }),
   );
 }

@@ -20,12 +20,12 @@ function walk(
   });
 }
 
-/** Copies the pieces into SharedArrayBuffers, which pass between threads and supervisor without another copy. */
+/** Copies the pieces of each name into one part. */
 export function copyPieces(arena: Arena, plan: RunPlan, all: PieceSizes): Kept['parts'] {
   const spread = openSpread(arena, plan);
   return Object.fromEntries(
     Object.entries(all).map(([name, sizes]) => {
-      const taken = new Uint8Array(new SharedArrayBuffer(totalOf(sizes)));
+      const taken = new Uint8Array(totalOf(sizes));
       walk(sizes, (piece, from, bytes) => {
         const at = spread(name).at(piece);
         taken.set(arena.u8.subarray(at, at + bytes), from);
