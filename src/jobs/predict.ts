@@ -70,7 +70,7 @@ function checkProbabilities(
 ): void {
   const found = typeof why === 'function' ? why(facts) : why;
   if (!probabilities || found === undefined) return;
-  const rule = `${name} predicts labels: ${found}`;
+  const rule = `${name} gives no probabilities: ${found}`;
   throw new SystemError('ERR_CONFIG', `${rule}; leave --probabilities out`);
 }
 

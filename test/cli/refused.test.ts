@@ -180,7 +180,7 @@ const invalid: readonly (readonly [string, string, string])[] = [
   ],
   [
     'train mlr a --delimiter 5',
-    '--delimiter must be tab, or one character that cannot occur in a number or a word, got "5"',
+    '--delimiter must be tab, or one character other than a-z, A-Z, 0-9, _ . + - and the double quote, got "5"',
     "for example --delimiter ';'",
   ],
   ['train mlr a --lambda -1', '--lambda must be a number >= 0, got "-1"', trainHelp],

@@ -22,7 +22,7 @@ test('membership: gathered bytes are freed as the gatherings go on (600 MB in pi
     // The sender sees its own bytes, too.
     assert.equal(await Promise.all(hosts.map(gatherAll)), [6e8, 6e8]);
     // Sender and receiver each allocate 600 MB; V8 collects at the latest after 64 MiB on each of the four threads.
-    assert.ok(most - before < 4e8, `${Math.round((most - before) / 1e6)} MB more`);
+    assert.ok(most - before < 3e8, `${Math.round((most - before) / 1e6)} MB more`);
   });
 });
 

@@ -115,7 +115,8 @@ export const inputGroups: readonly OptionGroup[] = [
 function delimiterOf(typed: string): string {
   const character = typed === 'tab' || typed === '\\t' ? '\t' : typed;
   if (/^[^\r\n"\w.+-]$/.test(character)) return character;
-  const rule = '--delimiter must be tab, or one character that cannot occur in a number or a word';
+  const rule =
+    '--delimiter must be tab, or one character other than a-z, A-Z, 0-9, _ . + - and the double quote';
   throw usage(`${rule}, got "${typed}"`, "for example --delimiter ';'");
 }
 

@@ -146,7 +146,7 @@ export function tableEvidence(head: Head, task: ProbeTask): Detected {
   }
   if (texts.slice(1).every((text) => isNumber(text.trim()))) return csv('its lines are numbers');
   if (delimiter !== undefined || header !== undefined)
-    return csv('--delimiter or --header was given');
+    return csv('its delimiter or its header was named');
   if (texts.length < FEW_LINES) return csv('nothing speaks for another format');
   const rule =
     'the format is not known: its lines have neither index:value nor equally many fields';

@@ -183,7 +183,8 @@ export function readArray(path: string, bytes: ArrayBytes): NumpyArray {
   const fields = all.filter((field) => field !== undefined);
   if (fields.length !== all.length || fields.length === 0 || shape.length === 0) {
     const next = 'save a table of numbers or texts, in Python: numpy.save("data.npy", X)';
-    const what = 'an array of Python objects or other unsupported values, or has no dimensions';
+    const what =
+      'an array of Python objects or other unsupported values, or one without dimensions';
     throw refuse(path, { what, next });
   }
   const size = fields.reduce((sum, field) => sum + field.size, 0);
