@@ -2,7 +2,7 @@
 // data in the form that the model needs.
 import { SystemError } from '../base/errors.ts';
 import { isProgramPath } from '../base/program-path.ts';
-import { together, toldByFirst } from '../base/together.ts';
+import { together } from '../base/together.ts';
 import { soloWorld, type World } from '../base/world.ts';
 import type { Dataset, Samples } from '../data/dataset.ts';
 import type { Wish } from '../judging/operating-point.ts';
@@ -22,6 +22,7 @@ import { openSession, worldOf } from './housing.ts';
 import type { JobHooks, TrainDone, TrainJob } from './job.ts';
 import { withParts } from './parts.ts';
 import { readFor, type Read, type Trainable } from './reading.ts';
+import { removeSpill } from './spill.ts';
 import type { Loaded } from './train-result.ts';
 import { checkHeldBack, checkHolding, idleTimeText } from './unseen.ts';
 
@@ -225,8 +226,10 @@ export async function withLoaded(
   const hooks = hooksOf(world, asked.hooks);
   const mark = host.arena.mark();
   const read = await readFor(host, model, { job, hooks, world });
-  const partitions = await otherCut({ job, model, world, host, hooks }, { data: read.data, begun });
+  const partitions = await otherCut({ job, model, world, host, hooks }, { read, begun });
   if (partitions === undefined) return train(await complete(host, asked, opened, read));
+  const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
+  for (const data of [read.data, read.test]) await removeSpill(data, warn);
   host.arena.release(mark);
   const trainAgain = async (again: Opened) => {
     const quiet = { ...hooks, onEvent: () => undefined };
@@ -237,10 +240,7 @@ export async function withLoaded(
     const cut = { ...world, partitions };
     return trainAgain({ ...opened, world: cut, begun: begun && { ...begun, world: cut } });
   }
-  // The idle hosts accept any request to end early. Rank 0 acts on it when it gets the request too.
-  if (world.rank > 0) hooks.onEndable?.(() => undefined);
-  return toldByFirst(world, async () => {
-    const own = await takeOver(host, asked, opened);
-    return { ...(await host.workAlone!(() => trainAgain(own))), hosts: world.size };
-  });
+  const { onFirstHost } = await import('./first-host.ts');
+  const alone = async () => trainAgain(await takeOver(host, asked, opened));
+  return onFirstHost(host, { world, hooks: asked.hooks }, alone);
 }

@@ -6,7 +6,7 @@ import { closeSpill } from '../data/spill/file.ts';
 type Warn = (text: string) => void;
 
 /** A failed removal is only a warning, so that it does not hide the result or the original error. */
-async function removeSpill(data: Dataset | undefined, warn: Warn): Promise<void> {
+export async function removeSpill(data: Dataset | undefined, warn: Warn): Promise<void> {
   if (data?.spill === undefined) return;
   try {
     await closeSpill(data.spill);

@@ -148,7 +148,8 @@ async function trainHere(job: TrainJob, hooks: JobHooks, given?: World): Promise
       });
     }
     const learnt = await learn(loaded, job, checkpoint?.keeping).catch((thrown: unknown) => {
-      throw failureOf(thrown, loaded, loaded.data);
+      // All hosts of the job count, even if rank 0 has trained alone.
+      throw failureOf(thrown, { ...loaded, world: given ?? host.world }, loaded.data);
     });
     await hooks.onTrained?.({ ...learnt, data: loaded.data });
     return conclude(loaded, learnt, checkpoint);

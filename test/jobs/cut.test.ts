@@ -1,11 +1,12 @@
 // Several hosts with wide data that is not large: rank 0 trains mlr, svm and svr alone, as one host would.
-import { cpSync } from 'node:fs';
+import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { createPrng } from '../../src/base/prng.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
 import { Host } from '../../src/supervisor/host.ts';
-import { lastEvent, perpetuum, withFolder } from '../helpers/command.ts';
+import { freePort, lastEvent, perpetuum, start, withFolder } from '../helpers/command.ts';
 import { trainCopying, trainIn } from '../helpers/large-states.ts';
 import { smallData } from '../helpers/small-data.ts';
 
@@ -75,5 +76,22 @@ test('one partition: a launch ends with the result of rank 0, or with its error'
     assert.equal([wrong.code, lastEvent(wrong)['code']], [2, 'ERR_CONFIG']);
   });
 });
+
+test('one partition: SIGTERM to a host that only waits ends the training of rank 0, with a model', () =>
+  withFolder(async (folder) => {
+    // Random classes with hardly a penalty: hundreds of passes, of some 30 ms each.
+    const { below } = createPrng(1);
+    const cells = () => Array.from({ length: 30 }, (_, i) => `${1 + i * 1000 + below(1000)}:1`);
+    const rows = Array.from({ length: 20_000 }, () => `${below(10)} ${cells().join(' ')}`);
+    writeFileSync(join(folder, 'rows'), rows.join('\n'));
+    const master = ['--world-size', '2', '--master', `127.0.0.1:${await freePort()}`];
+    const job = ['train', 'mlr', 'rows', '--lambda', '1e-9', '--tolerance', '0', '--json'];
+    const hosts = ['0', '1'].map((rank) => start([...job, ...master, '--host-rank', rank], folder));
+    await hosts[0]!.seen('"pass":2');
+    hosts[1]!.child.kill('SIGTERM');
+    const [first, second] = await Promise.all(hosts.map(({ ended }) => ended));
+    assert.match(first!.err, alone);
+    assert.equal([lastEvent(first!)['stoppedEarly'], second!.code], ['SIGTERM', 143]);
+  }));
 
 test.run();

@@ -1,0 +1,39 @@
+// Runs a training of several hosts on rank 0 alone. The others wait for its result, and pass on requests to end early.
+import type { EarlyEnd } from '../base/signals.ts';
+import { toldByFirst } from '../base/together.ts';
+import type { World } from '../base/world.ts';
+import type { JobHost } from '../supervisor/host.ts';
+import type { JobHooks, TrainDone } from './job.ts';
+
+/** A broadcast of rank `from`. A lost host or the end of the job leaves it without an answer, which is no error. */
+const endOf = (world: World, from: number, bytes: Uint8Array) =>
+  world.allGather(`end of ${from}`, bytes, { from }).catch(() => undefined);
+
+/** Makes a request to end early reach rank 0's runs, whichever host gets it. */
+function relayEnds(host: JobHost, world: World, hooks: JobHooks): void {
+  hooks.onEndable?.((by) => {
+    // Rank 0 is still reading. Its host remembers the request for the first run that has a model.
+    if (world.rank === 0) host.endEarly?.(by);
+    else void endOf(world, world.rank, new TextEncoder().encode(by));
+    return undefined;
+  });
+  for (let from = 1; world.rank === 0 && from < world.size; from++) {
+    void endOf(world, from, new Uint8Array(0)).then((all) => {
+      if (all !== undefined) host.endEarly?.(new TextDecoder().decode(all[from]) as EarlyEnd);
+    });
+  }
+}
+
+/** Calls `train` on rank 0, and returns its result on all hosts. */
+export async function onFirstHost(
+  host: JobHost,
+  { world, hooks }: { readonly world: World; readonly hooks: JobHooks },
+  train: () => Promise<TrainDone>,
+): Promise<TrainDone> {
+  relayEnds(host, world, hooks);
+  const done = await toldByFirst(world, () => host.workAlone!(train));
+  // Rank 0 has ended its meters with its training.
+  const profiles = world.rank === 0 ? undefined : await host.meters?.end();
+  for (const profile of profiles ?? []) hooks.onEvent(profile);
+  return { ...done, hosts: world.size };
+}
