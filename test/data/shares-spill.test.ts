@@ -74,7 +74,7 @@ test('spill: entries out of order are refused on all hosts', async () => {
       spilledCorpusOf({ ...withChunks(hostAt(world.rank), chunkBytes), world }, [path]),
     );
     for (const reason of await reasons(all))
-      assert.match(reason, /^ERR_DATA .*bad:6:1: documents /);
+      assert.match(reason, /^ERR_DATA .*bad:6:1: document numbers must ascend /);
   }
 });
 

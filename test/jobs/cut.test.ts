@@ -35,11 +35,11 @@ for (const line of [`mlr ${broadClasses}`, `svm ${broadClasses}`, `svr ${broad}`
 test('one partition: --partitions uses all hosts, and so does --memory that rank 0 would fill', () =>
   withFolder(async (folder) => {
     const line = `mlr ${broadClasses} --passes 2`;
-    const { bytesSent = 0 } = await train(folder, line, [1, 1, 1]);
+    const { bytesSent } = await train(folder, line, [1, 1, 1]);
     for (const option of ['--partitions 3', '--threads 1 --memory 134M']) {
       const all = await train(folder, `${line} ${option}`, [1, 1, 1]);
       assert.not.match(all.said, alone, option);
-      assert.ok(all.bytesSent! > bytesSent, option);
+      assert.ok(all.bytesSent > bytesSent, option);
     }
   }));
 

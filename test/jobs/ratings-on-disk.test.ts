@@ -48,7 +48,7 @@ test('ratings on disk: a limit decides, and says what a pass reads; what it keep
     () => assert.unreachable('users and items do not fit'),
     (error: Error) => error.message,
   );
-  assert.match(String(refused), /mf would need at least .* and has .*: what it keeps/);
+  assert.match(String(refused), /mf would need at least .* and has .*: its state for each/);
   assert.equal(filesLeft(), []);
 });
 
