@@ -31,7 +31,7 @@ export type NeighboursFacts = {
   /** Number of rows in the model. */
   readonly rows: number;
   readonly neighbours: number;
-  /** Number of all entries, if the points are lists of entries: see listed.ts. */
+  /** Total number of nonzero entries, if the points are stored sparsely (listed.ts). */
   readonly entries?: number;
   /** Absent in models of version 0.1.0, where all votes are equal. */
   readonly votes?: Votes;

@@ -34,7 +34,7 @@ import { heldBatches } from './window.ts';
 
 /**
  * Shuffles the rows for a pass, beginning with the order of the previous pass; rows in a file are shuffled window by
- * window. A thread without an order, as at the beginning and in a resumed run, first separates the held-out rows.
+ * window. A thread that has not shuffled yet (in a new or resumed run) first separates the held-out rows.
  */
 function order(working: Working, pass: number): void {
   const { ctx, crew } = working;
@@ -102,7 +102,7 @@ function restore({ ctx, crew, partition }: Working): void {
     const { inputs, rowBytes } = layer;
     if (tableRows(layer) === 0) return;
     const best = ctx.buffer('best') + tableBytes(net, l);
-    // The rows that the member packs; the last member also gets the rows after the weights, such as biases.
+    // Each member restores its share of the weight rows. The last member also restores the rest, such as biases.
     const { first, last } = weightsOf(crew, inputs);
     const end = crew.member === crew.members - 1 ? tableRows(layer) : last;
     const table = ctx.table(tableOf(l));

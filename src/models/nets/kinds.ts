@@ -63,7 +63,7 @@ const dense: Kind = {
   },
 };
 
-/** Clears the gradient unless it is added to: kernels for windows always add. */
+/** Zeroes the gradient unless `add` is set. Convolution, pooling and user kernels always add to the gradient. */
 function clear({ kernels, count, xBytes }: Work, gradient: number, add: boolean): void {
   if (!add) kernels.bytes_zero(count * xBytes, gradient);
 }

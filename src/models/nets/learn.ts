@@ -145,7 +145,7 @@ async function factsFor(
   checkShape({ facts: { image: sizeOf(known) } }, 'image', sizeOf(own));
   checkShape({ facts: { layers: described(known) } }, 'layers', described(own));
   checkShape(from, 'activation', own.activation);
-  // The logistic loss has one output for two classes, softmax has two.
+  // Another loss can change the number of outputs: for two classes, the logistic loss has one and softmax has two.
   if (known.outputs !== own.outputs) checkShape(from, 'loss', own.loss);
   return { ...own, mean, deviation };
 }
@@ -260,8 +260,8 @@ async function rehearse(
 const sumOf = (numbers: readonly number[]) => numbers.reduce((sum, n) => sum + n, 0);
 
 /**
- * Number of clocks, two for each step, and nanoseconds of a clock on one thread. In a step, each weight is multiplied
- * three times for each row of the batch.
+ * Estimates the work: the number of clocks (two per step), and a clock's time on one thread in nanoseconds. A step
+ * takes three multiplications per weight and row of the batch.
  */
 function workOf(options: NetOptions, rows: number) {
   const { net, batchSize, passes } = options;

@@ -50,7 +50,7 @@ const groupSize = ({ layers }: Net): number =>
 export const groupsOf = (net: Net, rows: number): number =>
   Math.max(1, Math.round(rows / groupSize(net)));
 
-/** Maximum rows per piece, for batches of up to `most` rows. A piece is whole groups that are computed at once. */
+/** Maximum rows per piece, for batches of up to `most` rows. A piece is a run of whole groups, computed at once. */
 export function pieceRows(net: Net, most: number): number {
   return Math.min(most, Math.max(1.5 * groupSize(net), rowsAtOnce(net, most)));
 }

@@ -55,7 +55,7 @@ export type NetOptions = OptimizerOptions &
 
 /** Number of rows that are evaluated at once. */
 export const judgedRows = (net: Net): number => rowsAtOnce(net, 64);
-/** Number of rows of weights that are updated at once: for a convolution all, since each call copies the images. */
+/** Weight rows updated per kernel call. A convolution updates all rows at once, since each call copies the images. */
 export const steppedRows = ({ kind, inputs, own }: Layer): number =>
   own?.rows ?? (kind === 'conv' ? Math.max(2, inputs) : 64);
 

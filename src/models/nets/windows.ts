@@ -59,7 +59,7 @@ export function inside({ image, pixelBytes }: Input, sizes: Sizes): Window {
   };
 }
 
-/** Number of pixels that a product takes at once, as in assembly/linalg/gemm.ts. */
+/** Block sizes of matrix products, as in assembly/linalg/gemm.ts. `depth`: the number of pixels per block. */
 const [depth, strips] = [512, 64];
 
 /** Number of images that are copied together: enough pixels for a product. */

@@ -2,7 +2,7 @@
 import type { Part } from '../../data/table/schema.ts';
 import type { Graph } from './graph.ts';
 
-/** Added to hours: float32 days are wrong by up to 1.5 minutes, and 14:00 must not fall into the hour before. */
+/** Added to the hours so that 14:00 does not round down to 13. A date in float32 days is off by up to 1.5 minutes. */
 const HOURS_OFF = 0.03;
 const DAYS_TO_1970 = 719_468;
 

@@ -16,7 +16,7 @@ type Node = {
 export type Graph = {
   readonly nodes: readonly Uint8Array[];
   readonly constants: readonly Uint8Array[];
-  /** True if a node has an operator for tables or trees. */
+  /** True if some node uses an operator of the ai.onnx.ml domain (tables and trees). */
   readonly usesTables: boolean;
   /** Adds a constant; returns its name. */
   constant(values: ArrayLike<number>, shape?: readonly number[]): string;

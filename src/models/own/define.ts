@@ -106,7 +106,7 @@ export type OwnModel = {
   /** True if the program reads its files itself. */
   readonly loads: boolean;
   readonly stop: ((now: Sums, before: Sums) => boolean) | undefined;
-  /** The program with a single pass, in which no push sees changes of others. */
+  /** Returns a single-pass variant of the program, in which no push sees another push's changes. */
   once(): OwnProgram;
 };
 
@@ -143,7 +143,7 @@ export function objectiveOf({ loss, rows }: Sums): number | undefined {
 export const unnamed = 'program';
 
 type Kind = Pick<OwnModel, 'input' | 'labels'>;
-/** A program with any types: the runtime passes it the options and data that it has declared. */
+/** A program with its types erased. The runtime still passes it the options and data that it declared. */
 type AnyLearning = Learning<Declarations, unknown, Dataset, unknown> & Partial<Loading<unknown>>;
 
 /** The rows of a partition, read by the program's `load`. */

@@ -27,7 +27,7 @@ export const rowList = (length: number, read: Read): readonly Row[] =>
     ? listOnDemand(length, read)
     : Array.from({ length }, (_, row) => read(row));
 
-/** The rows of a table that has stayed in the files of a saved model. */
+/** The rows of a table that is not loaded: each row is read from the saved model's files on demand. */
 export function filedRows(tensor: Tensor): readonly Row[] {
   const { shape, type, files = [] } = tensor;
   const { readRow } = openRows({ ...tensor, files });

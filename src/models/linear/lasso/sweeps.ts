@@ -66,7 +66,7 @@ export function canSweep(lane: Lane, task: Pick<SweepTask, 'l1' | 'survivors'>):
   return entries * 8 <= packed;
 }
 
-/** Packs the listed columns of data in a file. */
+/** Reads the listed columns from the spill file into the buffer `packed`. */
 function packFiled(lane: Lane, count: number, list: number): void {
   const { data, shape } = lane;
   const { spill } = data;

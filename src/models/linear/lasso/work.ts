@@ -41,7 +41,7 @@ export type LassoPhase =
   | { readonly kind: 'write' }
   /** Computes Σ (x − mean)² of every column. */
   | { readonly kind: 'squares' }
-  /** Adds Σ changes · x + shift to the residuals, then multiplies them with the survivors or with all columns. */
+  /** Adds Σ changes · x + shift to the residuals r. Then computes x · r for the surviving columns, or for all. */
   | {
       readonly kind: 'gradient';
       readonly changes: number;

@@ -47,7 +47,7 @@ function spreads(
 ): boolean {
   if (!canSpread(data)) return false;
   if (alpha > 0) return areShared(hosts, data) && schedule === 'dynamic';
-  // mlr and svm have solvers of their own for whole vectors.
+  // mlr and svm use this solver only with spread vectors: for whole vectors they have their own solvers.
   if (classes !== undefined || isMargin(loss)) return true;
   // Spreading takes more clocks. It pays off if full-length vectors per partition would take more memory than the data.
   return data.columns >= columnsMin || 2 * partitions * data.columns > data.nonzeros;

@@ -9,7 +9,7 @@ import { mlrShape } from './shape.ts';
 /** True if the solver of logistic is faster. On very wide sparse rows, mlr's dual ascent measured faster. */
 export const haveOdds = (data: Samples): boolean => data.classes.length === 2 && !isBroad(data);
 
-/** The weights u of a trained model of mlr. */
+/** Converts a trained two-class mlr model to logistic weights u = w₂ − w₁. */
 export function oddsOf(
   { host: { arena } }: Session,
   from: TrainedModel,

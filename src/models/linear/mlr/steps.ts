@@ -32,7 +32,10 @@ const decayMax = 0.5;
 
 type Column = {
   readonly mean: number;
-  /** Mean squares of the column. If it is not centred, `spread` averages over its nonzeros, `square` over all rows. */
+  /**
+   * For a centred column, `spread` and `square` are both its variance. Otherwise they are the mean of x²: `spread`
+   * over the nonzero values, `square` over all rows.
+   */
   readonly spread: number;
   readonly square: number;
 };
@@ -75,7 +78,10 @@ function areAlike(moments: ColumnMoments, { rows, columns, storage }: Samples): 
   return true;
 }
 
-/** 1 − (1 − share)^n by repeated squaring: `**` may differ in its last bits between engines. */
+/**
+ * Probability that a column occurs in a batch of n rows: 1 − (1 − share)^n. Uses repeated squaring, because `**` may
+ * differ in its last bits between engines.
+ */
 function touched(share: number, n: number): number {
   let missed = 1;
   for (let square = 1 - share, left = n; left > 0; left >>= 1, square *= square) {
@@ -152,7 +158,7 @@ export async function planSteps(
     // Sparse rows only decay the columns of their batch: the rarer a column, the more it decays each time.
     const share = data.storage === 'csr' ? moments.count(column) / n : 1;
     const due = column < columns ? lambda / (touched(share, Math.min(batchSize, n)) || 1) : 0;
-    // The user's rate may be too large: that must show as divergence, not as poor weights.
+    // With a user's rate, the decay is barely capped: too large a rate should diverge visibly, not give poor weights.
     const most = options.learningRate === undefined ? decayMax / (learningRate * length || 1) : 1e3;
     const decay = Math.min(due, most);
     f32.set([length, length * decay, mean, 0], (steps + column * stepBytes) / 4);

@@ -129,7 +129,10 @@ function sortEntries(ctx: Tools, columns: number, { rows, chunks, entriesAt }: S
 type Piece = Columns['places'] & {
   readonly first: number;
   readonly count: number;
-  /** Address of the column indices. 0 for consecutive columns: `place` and `starts`, or x, then point at the first. */
+  /**
+   * Address of the column indices, or 0 if the columns are consecutive. In that case `place` and `starts` (sparse) or
+   * x (dense) point at the first column.
+   */
   readonly list: number;
 };
 

@@ -66,7 +66,7 @@ async function keepRows(session: Session, data: Samples, step: number): Promise<
   return { ...kept, targets: kept.targets.subarray(0, rows) };
 }
 
-/** `width`: the number of classes that have weights; 0 for regression. */
+/** The trained model's linear scores. `width`: the number of classes that have weights; 0 for regression. */
 function linesOf(session: Session, { facts, tensors }: Learnt, width: number): Lines {
   const { weights = 0, intercept = 0 } = tensors as Readonly<Record<string, number>>;
   if (width === 0) {
@@ -130,7 +130,7 @@ async function addOthers({ world }: Session, all: readonly Sums[]): Promise<void
 
 const rounded = (x: number) => Number(x.toPrecision(4));
 
-/** `columns`: the columns with weights. */
+/** Computes one output's estimate from its sums. `columns`: the columns that have weights. */
 function estimateOf(sums: Sums, data: Samples, columns: readonly number[]): Estimate {
   const covariances = covariancesOf(sums);
   // Scale the variances from the sample to all rows, and correct for the degrees of freedom.

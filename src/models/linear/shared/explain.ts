@@ -77,8 +77,8 @@ export function explainLines(
     return { ...all[i]!, gain: swings[i]! / together };
   });
   /**
-   * A field is minor only if its effect is small too: a rare category can have a large effect, although it adds little
-   * to the variation of the scores.
+   * A field is minor if it adds little to the variation of the scores and its effect is small. Both are checked: a rare
+   * category adds little variation, but can have a large effect.
    */
   const isMinor = ({ gain }: Weighed, adds: number) => {
     const least = minorShare * most;

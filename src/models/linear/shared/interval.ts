@@ -11,7 +11,7 @@ import { checkParts, tryPart } from './parts.ts';
 /** From this many rows on, holding out a fifth gives enough errors. Fewer rows are cross-validated. */
 const manyRows = 1000;
 
-/** The two errors between which `percent` % of the rows lie. */
+/** The lower and upper error quantiles that enclose `percent` % of the rows. */
 function endsOf(errors: Float64Array, percent: number): LineInterval {
   errors.sort();
   const outside = (1 - percent / 100) / 2;

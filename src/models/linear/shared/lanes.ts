@@ -3,7 +3,7 @@
 
 /** σ′ = lanes is always safe. If the copies are merged often, this fraction of it is enough (measured). */
 const careful = 0.75;
-/** Rounds per pass: `perLane` for each extra lane, up to `most`. A merge pays off from `rows` rows per lane on. */
+/** Rounds per pass: `perLane` for each extra lane, up to `most`. A round needs `rows` rows per lane to pay off. */
 const rounds = { perLane: 4, most: 32, rows: 1024 } as const;
 
 /** Returns the number of merges per pass, and σ′, which damps each lane's steps to allow for the other lanes. */

@@ -44,7 +44,7 @@ export const oneHostFor = (data: Samples, hosts: number): number | undefined =>
 /** Rows count as short if their mean ‖x‖²/nλ is at most this. */
 const longestMean = 100;
 
-/** `data`: sparse rows in memory. */
+/** True if the rows of all hosts have small norms (see `longestMean`). `data` must be sparse and in memory. */
 async function hasShortRows(
   { host, world }: Session,
   data: Samples,

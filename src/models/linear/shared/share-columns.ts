@@ -30,8 +30,8 @@ const marksBuffer = 'out';
 const wordsOf = (data: unknown): number => Math.ceil((data as Samples).columns / 32);
 
 /**
- * `marks`: each partition's bitmap of the columns that it uses. `counts`: how many of these each owner has. Every host
- * holds all marks, 2 bytes per column, so they borrow the buffer that later holds the result.
+ * `marks`: each partition's bitmap of the columns that it uses. `counts`: a partition's number of columns, by owner.
+ * Every host holds all bitmaps, 2 bytes per column. To save memory, they share a buffer with the final result.
  */
 export function spreadBuffers({ data, partitions }: Pick<Setup<unknown>, 'data' | 'partitions'>) {
   return {

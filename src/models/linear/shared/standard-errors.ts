@@ -17,7 +17,7 @@ export function slopesOfClass(odds: number, isOwn: boolean): Slopes {
   return { slope: chance - Number(isOwn), bend: chance * (1 - chance) };
 }
 
-/** `loss`: undefined for squared errors. */
+/** First and second derivative of a regression loss at `score`. `loss` is undefined for squared errors. */
 export function slopesOfNumber(loss: NumberLoss | undefined, y: number, score: number): Slopes {
   if (loss === undefined) return { slope: score - y, bend: 1 };
   const isScore = !isLogarithmic(loss);

@@ -11,7 +11,7 @@ import { heldStride, type MarginOptions } from './solver/layout.ts';
 type Request = Omit<TrainRequest<Samples>, 'options'> & {
   readonly options: { readonly calibrationFolds: number };
 };
-/** Scores of this host's rows, `width` f32 each. `at`: the address of the data set's row 0, even if it is not here. */
+/** Scores of this host's rows, `width` f32 each. `at`: where row 0 would be, even if another host has that row. */
 type Scores = { readonly at: number; readonly width: number };
 type Machine = {
   readonly own: Omit<MarginOptions, 'tolerance' | 'passes' | 'fold'>;

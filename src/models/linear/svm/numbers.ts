@@ -61,7 +61,7 @@ async function solve(session: Session, request: Request): Promise<Learnt> {
   });
   const tensors = { weights: out, intercept: out + data.columns * 4 };
   const intercept = session.host.arena.f32[tensors.intercept / 4]!;
-  // Computed before --standardize converts the weights back, because `data` is scaled too.
+  // Compute the RMSE here: with --standardize, the weights match the scaled `data` only until they are converted back.
   const { rmse = 0 } = await evaluateLine(session, { weights: out, intercept }, data);
   const metrics = { trainRmse: rmse };
   const facts = { intercept: options.intercept, lambda, epsilon, path: [] };

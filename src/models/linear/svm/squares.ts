@@ -21,8 +21,8 @@ function lossOf({ classes }: Samples, { task, epsilon }: Pick<Own, 'task' | 'eps
 }
 
 /**
- * `costs`: an f64 for each row of the data set, set for the rows of this host. `mask`: 0 for each of these rows that
- * a fold holds out, else 1.
+ * Computes the row costs. `costs` has an f64 for each row of the data set; only this host's rows are filled in.
+ * `mask` has one for each row of this host: 0 if the fold holds the row out, else 1.
  */
 async function costsOf(session: Session, { data, seed = 1 }: Asked, own: Own) {
   const { arena, kernels } = session.host;

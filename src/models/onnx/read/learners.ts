@@ -80,7 +80,7 @@ export const treeClassifier: Read = ([value], operation) => {
       operation,
     );
   }
-  // For two classes there may be a single number: the score of the second class, or its probability.
+  // For two classes the trees may output only one number: the score of the second class, or its probability.
   const [second = zero] = sums(value, { kind: 'class', count: 1 }, operation);
   const isPlain = (operation.how.text('post_transform') ?? 'NONE') === 'NONE';
   const first = isPlain ? weighted([second], [-1], 1) : opposite(second);

@@ -82,7 +82,7 @@ function added(by: 1 | -1): Read {
   };
 }
 
-/** 1 − σ(z) = σ(−z). */
+/** Subtracts sigmoid probabilities from 1 by negating their scores: 1 − σ(z) = σ(−z). */
 function without(one: Constant, { how, scores }: Shares, operation: Operation): Value {
   if (one.numbers[0] !== 1 || how !== 'chance') return refuseOperator(operation);
   return { kind: 'shares', how, scores: scores.map((score) => weighted([score], [-1])) };
@@ -102,14 +102,14 @@ const multiplied: Read = ([a, b], operation) => {
   if (isNumbers(constant)) {
     return scaled(columnsOf(value, operation), (i) => cell(constant.numbers, i, 1));
   }
-  // s · |s|
+  // The only supported product of two columns is the signed square of a score, s · |s|.
   if (b?.kind === 'number' && b.how === 'size') return [{ ...b, how: 'square' }];
   return refuseOperator(operation, 'multiplies columns');
 };
 
 const divided: Read = ([value, by], operation) => {
   if (isNumbers(by)) return scaled(columnsOf(value, operation), (i) => 1 / cell(by.numbers, i, 1));
-  // Probabilities divided by their sum.
+  // This divides probabilities by their sum: `sumOf` represents the sum by the probabilities themselves.
   if (value?.kind === 'shares' && by === value) return [{ ...value, how: 'apart' }];
   return refuseOperator(operation, 'divides columns');
 };
@@ -174,7 +174,7 @@ const squares: Read = ([value], operation) => {
     const of = columnsOf(value, operation);
     return columns([columnOf({ kind: 'squares', of })]);
   }
-  // Σ (x − c)² = Σ x² − 2 Σ c x + Σ c²
+  // Expand each squared distance into a weighted sum of sources: Σ (x − c)² = Σ x² − 2 Σ c x + Σ c²
   const { columns: of, centres } = value;
   const own: Source = { kind: 'squares', of };
   return columns(
@@ -205,7 +205,7 @@ const extract: Read = ([from, at], operation) => {
   return columns(pick(columnsOf(from, operation)));
 };
 
-/** The sum over columns is only supported for probabilities, which are then divided by it. */
+/** A sum over columns is only supported for normalizing probabilities. It returns them unchanged, for `divided`. */
 const sumOf: Read = ([value], operation) =>
   value?.kind === 'shares' && value.how === 'chance' ? [value] : refuseOperator(operation);
 

@@ -84,7 +84,7 @@ export function planColumns(
   let next = 0;
   uses.forEach((used, at) => {
     if (used === undefined) {
-      // Rows without column names have a cell for each column, also for columns that the model does not use.
+      // Unnamed columns are matched by position, so an unused column still needs a placeholder feature.
       if (!named) features.push({ kind: 'number', name: '', at, to: next++, mean: 0 });
       return;
     }

@@ -17,7 +17,7 @@ export type Value =
   | Constant
   | { readonly kind: 'columns'; readonly columns: readonly Column[] }
   | { readonly kind: 'texts'; readonly inputs: readonly number[] }
-  /** Texts converted to numbers; 0 for all other texts. */
+  /** A text input mapped to numbers by `codes`; unlisted texts map to 0. */
   | { readonly kind: 'codes'; readonly input: number; readonly codes: ReadonlyMap<string, number> }
   /** The differences x − c between the columns and each centre c. */
   | {

@@ -56,7 +56,7 @@ export type LdaShape = {
   readonly tokensMax: number;
 };
 
-/** Minimum number of parts and of blocks: parts should fit into a core's cache. */
+/** Minimum number of parts and of blocks. With more parts, each is smaller and fits a core's cache better. */
 export const gridMin = 8;
 
 /** The data as a corpus: programs of lda get no other data. */

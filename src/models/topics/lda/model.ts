@@ -75,7 +75,7 @@ async function chooseTopics(
   for (const value of tried) {
     const score = await coherenceOf(value);
     if (score === undefined) break;
-    // Topics without pairs of words have no coherence.
+    // Coherence is NaN if the topics have no word pairs to score: treat that as the worst value.
     values.push({ value, score: Number.isNaN(score) ? -1 : score });
   }
   const most = Math.max(...values.map(({ score }) => score));
@@ -200,7 +200,10 @@ const isOfWords = (name: string) => name.startsWith('word_');
 
 type Shown = { readonly data: Corpus; readonly page: PageRequest | undefined };
 
-/** The model for the report. Topics over time and the page need all counts on each host; the table does not. */
+/**
+ * The model to show in the report. The table of topics works with a model that is spread over the hosts. The page and
+ * the topics over time need all counts, so the model is then copied to each host.
+ */
 async function shownBy(
   session: Session,
   trained: TrainedModel,

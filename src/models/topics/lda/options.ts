@@ -89,8 +89,9 @@ function samplerFor(
 }
 
 /**
- * The number of windows. It affects the result, so it must not depend on the number or the memory of the hosts. Each
- * window of a part also has an index entry per word, so windows smaller than twice these indexes would save nothing.
+ * The number of windows. It affects the result, so it must not depend on the number or the memory of the hosts.
+ * In each window, every part needs an index with an entry per word. A window is at least twice the size of these
+ * indexes: a smaller one would save no memory.
  */
 function windowsOf({ data, options: given }: LdaRequest, partitions: number): number {
   const least = 2 * partitions * (data.words + 1) * 4;

@@ -38,8 +38,8 @@ const usedMax = (3 * blockMax) / 4;
 const ridgeMin = 0.05;
 
 /**
- * Near the end, features that are about to violate optimality are in the block too: the duals can only be feasible
- * for features in the block.
+ * Once a step's relative decrease is at most `fall`, features with a gradient above `near` × l1 join the block too.
+ * They are close to violating optimality, and only features in the block can be made dual feasible.
  */
 const closing = { fall: cycles.closing, near: 0.85 } as const;
 
@@ -163,7 +163,7 @@ export function* blockDirection(solver: Solver): Phases<number | undefined> {
   }
 }
 
-/** Features from the scheduler's own vectors. */
+/** Picks a block's features when the scheduler holds the vectors. */
 function pickHere(solver: Solver): Features | undefined {
   const { ctx, v } = solver;
   const { f64 } = ctx.arena;

@@ -116,7 +116,8 @@ export function* gapAt(solver: Solver): Phases<{ readonly value: number; readonl
 export function* round(solver: Solver): Phases<Found> {
   const { ctx, state } = solver;
   const { n } = shapeOf(ctx);
-  // The dual is taken before rounding: with L2, rounding errors enter it scaled by the square of a large column.
+  // Compute the dual before rounding w. With L2, a column of large values would amplify the rounding errors in the
+  // dual by the square of its scale.
   const dual = yield* dualAt(solver);
   if (ctx.options.classes !== undefined) {
     yield* over(ctx, ['weights_round', 'all', 'w', 'w']);

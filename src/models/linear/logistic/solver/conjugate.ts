@@ -218,8 +218,8 @@ export function* promiseOf(solver: Solver): Phases<number> {
 }
 
 /**
- * Continues v.direction by conjugate gradients, until the square of the residual is at most `least`, or `share`² of its
- * first value. Returns the limit that applied.
+ * Refines v.direction by conjugate gradients until the squared residual is at most a threshold, which it returns.
+ * The threshold is the larger of `least` and `share`² × the initial squared residual.
  */
 function* descend(solver: Solver, least: number, share: number): Phases<number> {
   const { ctx, state } = solver;
@@ -238,7 +238,7 @@ function* descend(solver: Solver, least: number, share: number): Phases<number> 
   return end;
 }
 
-/** Cuts v.direction where weights would change their signs, and continues the direction for the other features. */
+/** Truncates v.direction where a weight would change its sign, then solves again for the other features. */
 function* keepSigns(solver: Solver, least: number, share: number): Phases<void> {
   const { ctx, state } = solver;
   for (let round = 0; ; round++) {

@@ -125,7 +125,7 @@ export const cell = {
   longest: 4,
   wrong: 2,
   curvature: 3,
-  /** Logistic loss: rows of class 1. Other losses: Σ c y; `exposed` is Σ c exp(o). */
+  /** `positives`: the number of class 1 rows (logistic loss), else Σ c y. `exposed`: Σ c exp(o), for row offsets o. */
   positives: 4,
   exposed: 5,
   /** Non-logistic losses only: the part of `entropy` from rows with negative slopes. */
@@ -177,7 +177,10 @@ export function ascends(setup: Sized): boolean {
   return alpha === 0 && isWide(setup) && (isPlain || isMargin(loss)) && from === undefined;
 }
 
-/** Lanes are partitions that ascend at once: one lane per `entries` nonzeros. More than `most` slow each other down. */
+/**
+ * A lane is a partition that ascends in parallel with others. There is one lane per `entries` nonzeros, up to `most`:
+ * more lanes would slow each other down.
+ */
 const lanes = { most: 8, entries: 1 << 20 } as const;
 export function lanesOf({ rows, columns, nonzeros, storage }: Samples): number {
   const entries = storage === 'csr' ? nonzeros : rows * columns;

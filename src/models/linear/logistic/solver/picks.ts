@@ -55,8 +55,8 @@ export function* takeDiagonal({ ctx, state }: Solver): Phases<void> {
 }
 
 /**
- * Finds a threshold that about `room` violations reach, and counts how many do. v.free holds the violations of the
- * features with zero weight.
+ * Finds a threshold such that about `room` violations are at or above it. Returns the threshold and the exact count.
+ * v.free holds the violations of the features with zero weight.
  */
 function* limitFor({ ctx }: Solver, room: number): Phases<{ least: number; reached: number }> {
   const top = yield* largest(ctx, 'free');
@@ -70,7 +70,7 @@ function* limitFor({ ctx }: Solver, room: number): Phases<{ least: number; reach
     const found = counts.findIndex((count) => count <= room);
     const at = found === -1 ? limits.length - 1 : found;
     reached = counts[at]!;
-    // Many features may violate by the same amount.
+    // If many features tie for the largest violation, no threshold selects few enough.
     if (reached > room) break;
     [from, to] = [limits[at - 1] ?? from, limits[at]!];
   }

@@ -187,7 +187,7 @@ function* begin(ctx: Scheduler, own: Omit<Solver, 'state'>): Phases<State> {
   if (options.lambda === undefined) {
     yield* evaluate(solver);
     if (options.loss !== undefined && options.intercept) yield* settleIntercept(solver);
-    // Without an informative feature every λ has the same solution.
+    // λmax. If no feature is informative, every λ has the same solution, so 1 is used instead.
     const most = (yield* largest(ctx, 'g')) / (n * options.alpha);
     state.lambdas = lambdasOf(options, Number.isFinite(most) ? most || 1 : 1);
   }
@@ -195,7 +195,7 @@ function* begin(ctx: Scheduler, own: Omit<Solver, 'state'>): Phases<State> {
   return state;
 }
 
-/** Number of tolerated steps that hardly reduce the gap. Each further such step tightens the accuracy tenfold. */
+/** A step is slow if it hardly reduces the gap. Beyond this many, each slow step tightens the accuracy tenfold. */
 const slowMost = 2;
 
 /**
@@ -299,7 +299,7 @@ function* open(ctx: Scheduler): Phases<void> {
   const { marks, counts } = spreadBuffers(ctx);
   ctx.share(marks.name, 0, marks.bytes);
   yield* everyPartition(ctx, { kind: 'share' });
-  // No partition writes the weights of columns that no row has.
+  // Zero the output: a column that occurs in no row has no owner to write its weight.
   ctx.arena.wipe(ctx.buffer('out'), outBytes(ctx));
   ctx.share(counts.name, 0, counts.bytes);
   yield* everyPartition(ctx, { kind: 'make' });

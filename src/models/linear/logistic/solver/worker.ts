@@ -164,7 +164,7 @@ function make(ctx: Push, p: number): void {
   if (options.classes !== undefined) ctx.pieces('chances').make(p, chancesBytes(ctx, p));
 }
 
-/** Finds the pieces of the other partitions. */
+/** Links partition p to the other partitions' pieces of the spread vectors. */
 function link(ctx: Push, p: number): void {
   const { columns } = ctx.state;
   columns.set(p, linkColumns(ctx, columns.get(p)!));
@@ -484,7 +484,7 @@ function listRows(ctx: Push, { first, last }: Range): void {
   for (let row = first; row < last; row++) ctx.arena.i32[order + row] = row - first;
 }
 
-/** One round of the dual ascent, on a copy of the weights. The changes of the copy are the partition's sums. */
+/** Runs one round of dual ascent on a copy of the weights. Stores the copy's change as the partition's partial sum. */
 function round(ctx: Push, p: number, { pass, round: turn, rounds, ...of }: Of<'round'>): void {
   if (!isInTurn(of.turn, p)) return;
   const { arena, seed, partitions, options } = ctx;

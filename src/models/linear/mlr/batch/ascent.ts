@@ -25,7 +25,7 @@ import {
 import { sumCell } from '../../shared/sums.ts';
 import { solveClasses } from '../../shared/solve.ts';
 
-/** The change t of the duals that makes Σ α = Σ e_y: (Σ diag α − ααᵀ) t = Σ (α − e_y). */
+/** Solves (Σ diag α − ααᵀ) t = Σ (α − e_y) for the correction t that makes the duals feasible (Σ α = Σ e_y). */
 function planCorrection(ctx: Scheduler): void {
   const { arena, options, partitions } = ctx;
   const { classes: K, rowBytes } = batchShape(ctx);
@@ -89,7 +89,7 @@ function* mend(ctx: Scheduler): Phases<void> {
   yield* everyPartition(ctx, { kind: 'rebuild' });
 }
 
-/** Writes the weights of the duals to `out`; returns whether the gap is small enough. `bias`: centred intercepts. */
+/** Rebuilds the weights from the duals into `out`. True if the gap is small enough. `bias`: centred intercepts. */
 function* certifyDuals(ctx: Scheduler, bias: Float64Array, passes: number): Phases<boolean> {
   yield* mend(ctx);
   const squares = writeOut(ctx, ctx.buffer('out'), bias);

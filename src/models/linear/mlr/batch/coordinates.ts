@@ -45,7 +45,7 @@ function factorize(ctx: Scheduler): boolean {
     const matrix = at + (k * bytes) / matrices;
     kernels.gram_correlate(features, options.intercept ? 1 : 0, ridge, slack, matrix);
     if (kernels.cholesky(features, matrix) !== 0) return false;
-    // Packed without the sums, as cholesky_solve_columns reads them.
+    // Store the factors back to back, without the feature sums: cholesky_solve_columns expects that layout.
     const packed = at + k * features * features * 8;
     ctx.arena.copy(packed, matrix, features * features * 8);
   }

@@ -202,7 +202,7 @@ function* begin(ctx: Scheduler, vectors: Vectors): Phases<State> {
   return { value, gap, passes: 2, steps: 0, correlated, pairs: [], taken: 0, gamma: 1 };
 }
 
-/** Takes one step; returns true if no step is left. */
+/** Takes one L-BFGS step; returns true if the descent has ended. */
 function* step(ctx: Scheduler, vectors: Vectors, state: State): Phases<boolean> {
   const { options } = ctx;
   if (state.gap <= options.tolerance * state.value) return true;

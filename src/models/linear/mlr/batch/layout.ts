@@ -150,7 +150,7 @@ export function historyPairs(shape: MlrShape): number {
 
 /** Largest number of classes for a dual ascent: its certificate solves a K × K system. */
 const ascentClassesMax = 512;
-/** With fewer features a descent is used: their second moments are cheap. Measured in bench/. */
+/** Minimum features for dual ascent (measured in bench/). With fewer, second moments are cheap, so descent is used. */
 const ascentFeaturesMin = 512;
 
 export function batchShape({ data, options }: Setup<MlrBatchOptions>): MlrShape {

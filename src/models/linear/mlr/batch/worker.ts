@@ -164,7 +164,7 @@ function dualRound(ctx: Push, p: number, plan: RoundPlan): void {
   arena.copy(change, local, 3 * rowBytes);
 }
 
-/** Σ (α − e_y) and Σ (diag α − ααᵀ). */
+/** Sums Σ (α − e_y) and Σ (diag α − ααᵀ), which the scheduler needs to make the duals feasible. */
 function measureBalance(ctx: Push, p: number): void {
   const { shape } = ctx.state;
   const { classes: K, rowBytes } = shape;

@@ -46,7 +46,7 @@ const tried = { widths: [0.3, 1, 3, 9], penalties: [1, 0.1] } as const;
 /** Gap tolerances: for tuning, and the default for the final training. Tighter ones hardly change held-out scores. */
 const roughly = 0.05;
 export const kernelTolerance = 0.01;
-/** Rows per prediction batch: their likenesses must fit in memory. */
+/** Rows per prediction batch: their kernel values must fit in memory. */
 const atOnce = 1 << 15;
 
 /** Mean squared distance of the scaled rows from their centre. */
@@ -106,7 +106,7 @@ async function likenessOf(
   return { ...known, ...shape, columnNames: [], blocks };
 }
 
-/** Accuracy of a linear machine on the likenesses in `data`. */
+/** Accuracy of a linear machine on the kernel values in `data`. */
 type Score = (session: Session, learnt: Learnt, data: Samples) => Promise<number>;
 
 type Chosen = { readonly gamma: number; readonly lambda: number };
@@ -163,7 +163,7 @@ async function choose(
   return chosen;
 }
 
-/** Converts the weights w of the whitened features φ to weights of the likenesses: β = L⁻ᵀ w. */
+/** Converts the weights w of the whitened features φ to weights of the kernel values: β = L⁻ᵀ w. */
 function turnBack(
   session: Session,
   { count, inverse }: Turned,
@@ -230,7 +230,8 @@ export async function trainKernel(
 }
 
 /**
- * Calls `use` with the linear part of the machine and the likenesses of each batch of rows. `use` must return a copy.
+ * Calls `use` for each batch of rows, with the machine's linear part and the batch's RBF kernel values.
+ * The result of `use` must not point into the arena: the batch's memory is released after each call.
  */
 export async function onLikeness<T>(
   session: Session,

@@ -19,7 +19,7 @@ export type Points = Scaling & {
   readonly gamma: number;
 };
 
-/** Stride of a row of likenesses, in f32 values. */
+/** Row stride of the RBF similarities, in f32 values. */
 export const strideFor = (count: number): number => align(count, 4);
 
 /** Added to the diagonal of K: nearly equal points would make L⁻¹ huge. */
@@ -97,7 +97,7 @@ type RowsOptions = Points & {
   /** Addresses of the outputs of `turnPoints`. */
   readonly norms: number;
   readonly panels: number;
-  /** Address of the packed panels of L⁻¹; 0 to return the plain likenesses. */
+  /** Address of the packed panels of L⁻¹; 0 to return the RBF similarities without whitening. */
   readonly turned: number;
 };
 type Rooms = Readonly<Record<'work' | 'rows' | 'near' | 'product', number>> & {

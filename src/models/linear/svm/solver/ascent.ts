@@ -117,7 +117,7 @@ function visitBlocks(ctx: Push, own: Unit, phase: Of<'ascend'>, w: number): void
     const [from, to] = [i32[starts + block]!, i32[starts + block + 1]!];
     if (from === to) return [];
     const leased = source.lease(block);
-    // Rows on the list are counted from the unit's first.
+    // The list's row indices are relative to the unit's first row, so shift the block's directory to match.
     const directory = leased.directory - (leased.first - first) * 16;
     const part = { w, list: own.at('list', 4) + from * 4, directory, size: to - from };
     return [{ block, ...openGroups(ctx, own, phase, part) }];

@@ -21,7 +21,7 @@ const kernels = {
   step: 'interior_step',
   end: 'interior_end',
 } as const;
-/** Kernels that solve all classes together, which have no squared loss. */
+/** Kernels for Crammer–Singer, which solves all classes together and has no squared loss. */
 const kernelsTogether = {
   ...kernels,
   begin: 'together_begin',
@@ -31,7 +31,7 @@ const kernelsTogether = {
   end: 'together_end',
 } as const;
 
-/** Parts that add up a vector over the columns. */
+/** The stages that accumulate a vector with a sum for each column. */
 const summing: ReadonlySet<string> = new Set(['system', 'descend', 'product', 'diagonal', 'end']);
 
 export function goInside(ctx: Push, own: Unit, { part, ...given }: Inside): void {

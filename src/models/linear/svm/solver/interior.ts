@@ -33,7 +33,7 @@ export type Path = {
   isLive: boolean;
   mu: number;
   step: number;
-  /** Error of the condition l2 w = Σ βx, as a share of its error at the first point. */
+  /** Residual of the condition l2 w = Σ βx, relative to the residual at the initial point. */
   off: number;
 };
 

@@ -189,7 +189,7 @@ export function marginBuffers(setup: Setup<MarginOptions>): readonly BufferSpec[
     { name: 'starts', bytes: problems * startsBytes(shape) },
     { name: 'norms', bytes: n * 8 },
     { name: 'mask', bytes: setup.options.fold ? n * 8 : 0 },
-    // Costs of an error: of each class, and of each row.
+    // Weights of the loss: one per class, and one per row.
     { name: 'classCosts', bytes: K * 8 },
     { name: 'costs', bytes: n * 8 },
     // For each partition: Σ ‖x‖², Σ labels, and the weight of each class.

@@ -110,8 +110,8 @@ export function* beginDescent(
 }
 
 /**
- * Ends Newton's method. Its weights are the better ones, so they are shared for measuring. The ascent then continues
- * with the weights of the duals, which differ from them by the remaining gradient / l2.
+ * Ends Newton's method, and shares its weights for measuring: they are better than the weights implied by the duals.
+ * The ascent continues from the implied weights. The two sets differ by the remaining gradient / l2.
  */
 export function takeDuals(ctx: Scheduler, paths: readonly Numbered[]): void {
   const shape = shapeOf(ctx);

@@ -18,7 +18,7 @@ const costs = {
  */
 const wholePasses = 100;
 
-/** The ascent's budget of row visits per problem: as many as take the time of the interior point method. */
+/** The ascent's budget per problem: the estimated time of the interior point method, converted to row visits. */
 export function patience(ctx: Scheduler): number {
   const { n, length, entries, data, K, cells, together, products } = shapeOf(ctx);
   if (products) return wholePasses * n;

@@ -164,9 +164,9 @@ export function* measure(
 }
 
 /**
- * The gap at which a problem may end: tolerance × the average of its own objective and the mean objective. The gaps
- * then sum to within the tolerance, and problems of rare classes, whose objective is small, are not solved more
- * exactly than needed.
+ * The gap at which a problem may end: tolerance × (its objective + the mean objective of all problems) / 2.
+ * The total gap then still meets the tolerance. A rare class has a small objective; the mean keeps its problem from
+ * being solved more exactly than needed.
  */
 export function allowedGap(problems: readonly Problem[], tolerance: number) {
   const mean = problems.reduce((sum, { primal }) => sum + primal, 0) / problems.length;

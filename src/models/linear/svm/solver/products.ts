@@ -49,7 +49,7 @@ function* prepare(ctx: Scheduler, searches: readonly Search[]): Phases<void> {
   for (const { number, v } of searches) {
     const sums = rightOf(ctx, number);
     arena.copy(v.means, sums, bytes);
-    // Without an intercept, or without a row that counts, columns are not centred.
+    // Centre the columns only if there is an intercept and some row has nonzero curvature.
     if (options.intercept && f64[v.means / 8 + d]! > 0) {
       kernels.logistic_centre(d, v.means, v.diagonal);
     } else {

@@ -207,7 +207,8 @@ function* stepInside(ctx: Scheduler, state: State): Phases<void> {
   if (paths.some(({ isLive }) => isLive)) return;
   const ended = paths.map(({ number }) => problems[number]!);
   if (interiors.length > 0) {
-    // Measure these weights too: the duals' weights differ by rounding, which matters for columns of large numbers.
+    // Measure the interior point weights before `leave` rebuilds them from the duals. The rebuilt weights have
+    // rounding errors, which matter for columns of large numbers.
     yield* measure(ctx, ended, 'others');
     yield* leave(ctx, interiors);
   } else takeDuals(ctx, descents);

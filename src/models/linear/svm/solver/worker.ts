@@ -90,7 +90,7 @@ function open(ctx: Push, own: Unit): void {
   kernels.folds_mask(last - first, first, fold.own, fold.of, seed, own.at('mask', 8));
 }
 
-/** Costs of the rows, by their classes and their own weights: once for all problems, in a resumed run too. */
+/** Computes each row's cost from its class and its weight. Runs once for all problems, and again on resuming. */
 function weigh(ctx: Push, own: Unit): void {
   const { at, first, shape } = own;
   chunks(ctx, own, (row, count, directory) => {
