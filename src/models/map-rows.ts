@@ -92,7 +92,7 @@ type Sizes = Readonly<Record<string, number>> & {
 
 type Parts<Options, Shape, M extends Maps<Options, Shape>> = {
   readonly name: string;
-  /** Returns the sizes that the other parts of the program receive. */
+  /** Computes the `shape` (the program's sizes) that the other callbacks receive. */
   shape(setup: Setup<Options>): Shape;
   /** Per-row buffers, with their bytes per row. Only the host that has a row sees its bytes. */
   perRow(shape: Shape): Sizes;
@@ -121,7 +121,10 @@ const chunkRows = 512;
 /** Bytes of a partition's sums: whole cache lines, so that no two threads write to the same one. */
 const lineBytes = (cells: number) => align(cells, 8) * 8;
 
-/** Rows to draw: for each, its partition, the remainder of the random number within it, and the destination offset. */
+/**
+ * Rows to draw by weight. `rest`: the point in the cumulative weights of `partition` that selects the row.
+ * `to`: the row's destination offset in `buffer`.
+ */
 type Drawn = {
   readonly weights: string;
   readonly buffer: string;

@@ -192,7 +192,7 @@ export async function scalesOf(
 /** If the standard deviations of two columns differ by more than this factor, the units seem to differ. */
 const unitsApart = 100;
 
-/** With fewer columns than this, similar deviations do not show that all columns have the same unit. */
+/** Minimum number of columns for `areOfOneUnit`: a few columns may have similar deviations by chance. */
 export const sameUnitMin = 16;
 /** This fraction of the columns is trimmed from each end of the sorted deviations before they are compared. */
 const extremes = 0.05;

@@ -30,7 +30,7 @@ export function hostParts({ hosts, workers }: Cast, parts: number, host: number)
 export const hostOfWorker = ({ hosts }: Pick<Cast, 'hosts'>, worker: number): number =>
   hosts.findIndex(({ last }) => worker < last);
 
-/** A worker on the host that has a part. */
+/** The first worker of the host that owns `part`. */
 export const workerNear = (cast: Cast, parts: number, part: number): number =>
   cast.hosts.find((_, host) => part < hostParts(cast, parts, host).last)!.first;
 
@@ -68,7 +68,7 @@ export const onStratum = (
     cost,
   );
 
-/** The reason why two blocks may not be in flight at once. `rows`, `columns`: names of their parts. */
+/** Says why two blocks must not run at once, if they conflict. `rows`, `columns`: the axis names for the message. */
 export function blockConflict(
   [a, b]: readonly [number, number],
   {

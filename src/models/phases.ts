@@ -29,8 +29,8 @@ export function* onEveryPartition<Phase, Answer = void>(
 }
 
 /**
- * For each phase: `run` processes one partition, and `writes` names the buffers that it writes for the scheduler. Each
- * of these has a part per partition.
+ * For each phase: `run` processes one partition, and `writes` names the buffers that `run` fills for the scheduler.
+ * Each such buffer has one section per partition.
  */
 type Parts<Ctx> = Readonly<
   Record<

@@ -36,7 +36,7 @@ export const topics: Costs = {
     const { tokens, all } = tokensOf(data, args);
     return { bytes: 12 * tokens, operations: 0, loads: tokens, among: 8 * all };
   },
-  /** Reads the document of the token, and of another token of its word. */
+  /** Two random reads per token: its own document, and the document of another token of the same word. */
   lda_mh_sample(args, data) {
     const { tokens, all } = tokensOf(data, args);
     return { bytes: 4 * tokens, operations: 0, loads: 2 * tokens, among: 8 * all };

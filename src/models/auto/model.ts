@@ -5,7 +5,7 @@
 //   end      the job continues with the best candidate, as if the user had asked for it
 //
 // Part of the time budget is reserved for the final training. A candidate is skipped if its next training would exceed
-// the rest. Its training time is known from the previous fold. For large data, trials on samples of the rows give the
+// the remaining time. The previous fold gives the estimate. For large data, trials on samples of the rows give the
 // first estimate, and also order the candidates. The budget thus limits the number of trials and, for large data, the
 // rows of the final training. If the budget suffices for everything, the same seed gives the same model.
 import { assert } from '../../base/assert.ts';

@@ -30,7 +30,7 @@ function meanOf(centres: readonly Float32Array[], sizes: ArrayLike<number> | und
   );
 }
 
-/** The `columnsMax` fields that score highest by the callback `of`, in their original order. */
+/** Keeps the `columnsMax` fields with the highest score, in their original order. `of` computes a field's score. */
 function mostOf(fields: readonly Field[], of: (field: Field) => number): readonly Field[] {
   if (fields.length <= columnsMax) return fields;
   const sizes = new Map(fields.map((field) => [field, of(field)]));

@@ -51,7 +51,7 @@ type Visit = {
   readonly parts?: number;
 };
 
-/** State of a run. `random`: state of the generator, for the seeds of the next run. */
+/** State of a run. `random`: state of the random generator that draws the next run's initial centres. */
 type Run = { pass: number; inertia: number; fall: number; random: PrngState };
 /** `found`: results of the best run. */
 type State = Run & { restart: number; found: readonly number[] };

@@ -105,7 +105,7 @@ const hasTargets = (data: Dataset) => data.kind === 'samples' && data.targets !=
 
 const isList = (tensors: Learnt['tensors']): tensors is readonly Tensor[] => Array.isArray(tensors);
 
-/** Adapts the rules for spilling, memory need and partitioning so that they accept command-line options. */
+/** Wraps the callbacks for spilling, memory estimates and partitioning, so that they take command-line options. */
 function memoryRulesOf<Data extends Dataset, O extends OptionTable>(
   table: O,
   {
@@ -194,7 +194,7 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
     options: specsOf(table),
     everyday: everyday.map((name) => onCommandLine(String(name))),
     rules: state,
-    // TypeScript cannot relate a kind to its type of data.
+    // The cast is needed because TypeScript cannot infer the data type from `Kind`.
     input: input as DataOf<Kind>['kind'],
     async train(session, request) {
       const options = valuesOf(table, request.options);

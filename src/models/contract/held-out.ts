@@ -117,7 +117,7 @@ export function joinValidation(
   return { data: both, held: own.rows / rows, heldFrom: data.rows };
 }
 
-/** A row's scores: one per class, or only the log odds of the second of two classes, or the regression value. */
+/** A row's scores. Multiclass: one per class. Binary: the second class's log odds. Regression: the prediction. */
 export type Scores = (row: number) => ArrayLike<number>;
 
 type Labels = Pick<Samples, 'classes' | 'wanted'>;

@@ -24,7 +24,10 @@ export type LabelShape = {
   readonly why: string;
 };
 
-/** Classes usually have at most FEW distinct values. Up to FEWEST values count as classes even with few rows each. */
+/**
+ * Class labels usually have at most FEW distinct values.
+ * Labels with at most FEWEST distinct values can be classes even if each value has only a few rows.
+ */
 const FEW = 20;
 const FEWEST = 5;
 /** A gapless integer range that starts at this value or above is numeric: ages, years and the like. */
@@ -52,7 +55,7 @@ function thinsOut(values: readonly LabelValue[]): boolean {
   return rises.length <= tail.length / 10;
 }
 
-/** `flows` needs at least FLOW_FROM values, and a ratio of FLOW_RATIO between the highest and lowest row count. */
+/** Minimums for the `flows` test: the number of distinct values, and the ratio of highest to lowest row count. */
 const FLOW_FROM = 10;
 const FLOW_RATIO = 3;
 /** The 99 % quantile of the normal distribution: frequencies in random order pass the test 1 % of the time. */

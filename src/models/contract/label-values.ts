@@ -13,7 +13,7 @@ import type { LabelValue } from './label-shape.ts';
 /** Matches a number with a currency or unit: 98,41 € · $ 1,234.50 · CHF 70.00 · 8.2 kg */
 const NUMBER = /^([$€£¥]|[A-Z]{3} )? ?([+-]?\d[\d.,'’ \u00a0\u202f]*)([^\d\s]{1,6})?$/u;
 
-/** A time or duration in seconds, rounded to milliseconds. Seconds are mostly integers; hours would be fractional. */
+/** Parses a time or duration to the millisecond. The unit is seconds, not hours, so that most values are integers. */
 const secondsIn = (text: string) => Math.round(hoursOf(text, false) * 3_600_000) / 1000;
 
 /** Roughly parses a label as a number (a date as days). It only needs to show whether the value has a fraction. */

@@ -134,7 +134,8 @@ export function refuseNumbers(data: Samples, remedy: string): void {
 export function taskOf<T extends string>(data: Samples, asked: T | 'auto') {
   const task =
     asked !== 'auto' ? asked : data.labels === 'number' ? 'regression' : 'classification';
-  // If `why` is set, the reader already decided. Numeric labels can be classes, such as 1 to 26 in a small table.
+  // If `why` is set, the data reader has already chosen between classes and numbers. Its choice stands, because
+  // numeric labels can be classes, such as 1 to 26 in a small table.
   const isKnown = asked !== 'auto' || data.label?.why !== undefined;
   if (task === 'classification' && !isKnown) refuseNumbers(data, '--task regression');
   return task;

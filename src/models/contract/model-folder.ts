@@ -68,7 +68,7 @@ async function checkFree(directory: string): Promise<void> {
   throw new SystemError('ERR_CONFIG', `${rule}; it has other files`);
 }
 
-/** Removes empty folders from `directory` up to `first`. */
+/** Removes `directory` and its parents while they are empty, up to and including the ancestor `first`. */
 function removeMade(directory: string, first: string | undefined): void {
   if (first === undefined) return;
   try {

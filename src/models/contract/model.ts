@@ -87,8 +87,10 @@ export type Keeping = {
 export type Session = {
   readonly host: JobHost;
   /**
-   * How a run chooses its number of workers. True (no thread count from the user): by the cost of its steps. False
-   * (the user set a count): threads stay idle only if they would slow the run down. Absent: all threads work.
+   * How a run chooses its number of workers.
+   * True if the user gave no thread count: the cost of a step decides.
+   * False if the user gave a count: threads stay idle only if they would slow the run down.
+   * Absent: all threads work.
    */
   readonly byWork?: boolean | undefined;
   /** Present if the job's state is saved during the training. */
@@ -236,8 +238,8 @@ export type Model<Data extends Dataset> = {
   /** For models that rank rows in groups: name of the column with the groups, from the options or the model's facts. */
   groupBy?(given: Readonly<Record<string, unknown>>): string | undefined;
   /**
-   * Table columns are not expanded or imputed: a category is stored as its index, and a missing cell as NaN. With
-   * 'numbers', only the NaN rule applies, and --missing overrides it.
+   * Turns off one-hot encoding and imputation: a category is stored as its index, and a missing cell as NaN.
+   * The value 'numbers' turns off only imputation, unless --missing asks for it.
    */
   readonly coded?: SamplesOptions['coded'];
   /** The model reads its files itself: its data consists of file names. */
@@ -255,7 +257,7 @@ export type Model<Data extends Dataset> = {
    * rank 0 trains alone if it has the memory (src/jobs/cut.ts).
    */
   cutBy?(data: Data, options: ModelOptions, hosts: number): number | undefined;
-  /** True if words may be weighted by their rarity. A trial decides whether they are (src/jobs/word-weights.ts). */
+  /** True if words may be weighted by rarity. A trial decides whether to weight them (src/jobs/word-weights.ts). */
   readonly weighsWords?: boolean;
   /** For models that can train on data spilled to disk (`spill`): the reason why these options forbid it, if any. */
   mustNotSpill?(options: ModelOptions): string | undefined;

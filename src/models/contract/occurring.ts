@@ -34,7 +34,10 @@ const isWide = ({ storage, columns, nonzeros, columnNames }: Omit<Samples, 'bloc
   columns >= columnsMin &&
   nonzeros < entriesMax * columns;
 
-/** Addresses. `marks`: bitmap of occurring columns. `before`: set bits before each word. `list`: marked columns. */
+/**
+ * Addresses. `marks`: bitmap of the columns that occur. `before`: for each word of the bitmap, the count of 1 bits in
+ * earlier words. `list`: indices of the marked columns.
+ */
 type Numbering = { readonly marks: number; readonly before: number; readonly list: number };
 type Task = Numbering & {
   readonly kind: 'mark' | 'number' | 'restore';

@@ -27,7 +27,7 @@ import type { Crew } from './crew.ts';
 type Slice = { readonly tensor: Tensor; readonly rows: Range };
 type Planned = {
   readonly slices: readonly Slice[];
-  /** The host that writes the part, and whether other hosts send it the rows. */
+  /** `by`: rank of the host that writes the part. `isCollected`: other hosts send the rows to that host. */
   readonly by: number;
   readonly isCollected: boolean;
 };
@@ -127,8 +127,9 @@ function windowsIn({ tensor, rows }: Slice, { isCollected }: Planned): readonly 
 }
 
 /**
- * Yields the windows of this host's collected parts, in order. Every host must run it to its end. In each turn all
- * writers get a window before any of them writes, so that they hash and write at the same time.
+ * Gathers the rows that this host writes for other hosts, and yields them in order, one window (row range) at a time.
+ * Every host must run this generator to its end. In each round every writing host receives a window before any host
+ * writes, so that they hash and write in parallel.
  */
 async function* collectWindows(crew: Crew, parts: readonly Planned[]): AsyncGenerator<Uint8Array> {
   const queues = new Map<number, readonly Slice[]>();

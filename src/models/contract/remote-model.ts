@@ -29,7 +29,7 @@ export async function withModelAt<T>(
       const text = await readFile(await fetchFile(address, cardName, folder), 'utf8');
       const { card } = parseCard(`${address}/${cardName}`, text);
       for (const { file } of card.parts ?? []) await fetchFile(address, file, folder);
-      // New weights keep their temporary name, which contains their hash, until they replace the old weights.
+      // Try the temporary name (with the hash) first: new weights keep it until they replace the old weights.
       await (card.parts ??
         fetchFile(address, arrivingName(card.modelHash), folder).catch(async () => {
           await rm(join(folder, arrivingName(card.modelHash)), { force: true });

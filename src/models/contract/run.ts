@@ -90,7 +90,7 @@ export function entriesOf(data: Dataset): number {
 
 const entryNs = 4;
 
-/** Workers on this host for steps that take one thread `stepNs` nanoseconds. */
+/** Number of workers to use on this host. `stepNs`: the duration of a step on a single thread. */
 function workersOf({ host, world, byWork }: Session, stepNs: number): number {
   return byWork === true && world.size === 1 ? workersFor(stepNs, host.threads) : host.threads;
 }

@@ -1,5 +1,5 @@
-// The content of a saved model. Each model declares its facts, its tensors and their rules once. That declaration gives
-// both the list of tensors to save, and the validation of cards without a checksum, which older versions wrote.
+// The content of a saved model. Each model declares its facts, its tensors and their rules once. That declaration
+// lists the tensors to save. It also validates models from older versions, whose cards have no checksum.
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Arena } from '../../memory/arena.ts';

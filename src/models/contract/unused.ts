@@ -16,7 +16,7 @@ export type Unused<Names extends PropertyKey> = {
 const together = 'because it runs in lock-step';
 /** Options without effect in models whose reads are never stale. */
 export const lockStepOnly = { consistency: together, staleness: together };
-/** `lockStepOnly` and --audit, for models that give no other reason for --audit. */
+/** Like `lockStepOnly`, but also marks --audit as unused, for models that have no message of their own for it. */
 export const unauditedLockStep = { ...lockStepOnly, audit: together };
 
 const tables = [
@@ -124,7 +124,7 @@ export function unusedLines<Data extends Dataset>(
   };
   const idle = typed.flatMap((name) => {
     const why = unused[name];
-    // No lock-step warning with --consistency bsp, which asks for exactly that.
+    // Skip the lock-step warning with --consistency bsp: the user has asked for lock-step.
     return !why || (why === together && consistency === 'bsp') ? [] : [[name, why] as const];
   });
   return linesOf(model.name, idle);

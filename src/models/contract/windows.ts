@@ -62,7 +62,7 @@ export function joined(found: readonly Rows[], tensor: Tensor, { first, last }: 
   return whole;
 }
 
-/** Rows of fewer words are copied faster by a loop than by a call of `set`. */
+/** Minimum row length, in 4-byte words, for copying with `set`. A plain loop is faster for shorter rows. */
 const setWords = 32;
 
 /** Scatters rows of `width` words to the row indices in `list`. */

@@ -8,7 +8,10 @@ import type { FeatureColumn, Schema } from '../../data/table/schema.ts';
 export type Estimate = {
   /** The mean prediction in display units, such as a probability instead of log odds. */
   readonly mean: number;
-  /** Standard error of each column's weight (for a category: of its difference from the others). 0 if no weight. */
+  /**
+   * Standard error of each column's weight; 0 if the column has no weight.
+   * For a category, it is the standard error of the difference from the other categories.
+   */
   readonly errors: readonly number[];
 };
 

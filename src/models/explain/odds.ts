@@ -35,8 +35,9 @@ export function factorsBetween(
 }
 
 /**
- * The gradient of f with respect to the scores, averaged over the rows with weights p (1 − p). So rows with uncertain
- * predictions count more, and a small change of f moves the mean probability as much as the change of the scores does.
+ * The gradient of f with respect to the scores, averaged over the rows. Each row is weighted by p (1 − p), the slope of
+ * its probability, so uncertain rows count more. With these weights, a small change of the scores and the change of f
+ * that this gradient predicts have the same effect on the mean probability.
  */
 export function factorsOver(
   rows: readonly { readonly weight: number; readonly scores: readonly number[] }[],

@@ -114,7 +114,7 @@ export async function shuffleFields(asked: Asked, sample: Samples, fields: reado
     found.push(costOf(whole, tries));
   }
   const together = found.reduce((sum, { loss }) => sum + Math.max(0, loss), 0);
-  // The denominator is at least the largest margin, so that pure noise gives no column a large share.
+  // Shares are divided by at least the largest error margin. Otherwise pure noise could give a column a large share.
   const all = found.reduce((most, { margin }) => Math.max(most, margin), together) || 1;
   const costs = found.map(({ loss, margin, shown }) => ({
     loss,

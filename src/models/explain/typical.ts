@@ -24,7 +24,7 @@ export function typicalRows({ means, deviations, least, ...seen }: Seen): readon
     if (flags[column]) return Number(prng.uniform() < mean);
     const [spread, above] = [spreads[column]!, mean - least[column]!];
     if (above > 1.5 * spread || above <= 0) return mean + spread * normal();
-    // A minimum close to the mean implies a long tail: draws from a log-normal with this mean and deviation.
+    // A minimum close to the mean implies a long tail, so sample a log-normal with the same mean and deviation.
     const square = Math.log(1 + (spread / above) ** 2);
     return least[column]! + above * Math.exp(Math.sqrt(square) * normal() - square / 2);
   };

@@ -64,7 +64,7 @@ export const factorBytes = ({ storage, columns }: Data, width: number) => ({
   panels: storage === 'csr' ? 0 : panelBytes(columns, width),
 });
 
-/** Prepares a matrix for products. Returns which of its two forms `eachBlock` reads. */
+/** Packs V into `panels` if the rows are dense. Returns the form that `eachBlock` reads: 'panels', or 'V' if sparse. */
 export function packFactor(
   { kernels }: Tools,
   { storage, columns }: Data,

@@ -57,7 +57,8 @@ export const projectRows = mapRows({
     kernels.factor_columns(count, d, scales, vectors, width, V);
     const packed = packFactor(ctx, data, { V, panels: ctx.buffer('panels'), width });
     ctx.share(packed, 0, factorBytes(data, width)[packed]);
-    // Only f32 rows are centred before the product. Byte and sparse rows keep their zeros, and `c` corrects the result.
+    // Only f32 rows are centred before the product. Byte and sparse rows must keep their zeros, so the product of
+    // the means, `c`, is subtracted afterwards.
     const isShifted = data.storage === 'f32';
     f32.fill(0, c / 4, c / 4 + width);
     f32.fill(0, origin / 4, origin / 4 + d + 4);

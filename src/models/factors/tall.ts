@@ -41,7 +41,7 @@ export function openTall(
       const cells = f64.slice(work / 8, work / 8 + m * columns);
       return (i, j) => cells[i * columns + j]!;
     },
-    /** Sets `to` to A U, or with `add` to `to` + A U. U has m rows; `to` gets n columns, rounded up to even. */
+    /** `to` ← A U, or `to` ← `to` + A U if `add` is set. U is m × n; n is rounded up to even in the output. */
     turn(A: Tall, m: number, U: Cell, to: Tall, n: number, add = false): void {
       const columns = even(n);
       for (let i = 0; i < m; i++) {

@@ -1,5 +1,5 @@
-// Bars and numbers that all parts of the page use. Sizes are attributes, because the page's content security policy
-// allows only its own style sheet.
+// Bars and numbers that all parts of the page use. Sizes are set by attributes, not inline styles, because the page's
+// content security policy allows only its own style sheet.
 import { percent as percentText, unbroken } from '../../../judging/words.ts';
 import type { Unit } from '../explanation.ts';
 import { sureAddsText } from '../words.ts';

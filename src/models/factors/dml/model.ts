@@ -126,7 +126,7 @@ async function compare(session: Session, trained: TrainedModel, data: Samples): 
   };
 }
 
-/** Weights of L to try when it is blended with the principal components, which preserve the original distances. */
+/** Weights to try for L in a blend with the principal components. The components preserve the original distances. */
 const learntShares = [1, 0.75, 0.5, 0.25, 0];
 /** Maximum number of rows used to compare these blends. */
 const comparedMax = 5000;

@@ -13,7 +13,7 @@ import type { Stepping } from '../../phases.ts';
 import { eachBlock, factorBytes, packFactor, productBytes, widthFor } from '../products.ts';
 import { descend, openVectors, remember, vectorBytes, type Steps } from './lbfgs.ts';
 
-/** `count` lists of i32 row indices. Each holds a row and `choices` candidates; the nearest becomes its partner. */
+/** `count` lists of i32 row indices: a row, then `choices` candidates. The row is paired with its nearest candidate. */
 export type Pairs = { readonly at: number; readonly count: number; readonly choices: number };
 
 export type DmlOptions = {
@@ -85,8 +85,8 @@ export const dmlProgram = mapRows({
     const { arena, kernels, options } = ctx;
     const { d, rank, width } = shape;
     const map = openMap(ctx, rows, shape);
-    // If all pairs are separable, the objective tends to 0 and the relative improvement never gets small. So its
-    // denominator has a floor: `tolerance` times the objective at L = 0.
+    // If all pairs are separable, the objective tends to 0 and the relative improvement never gets small. So the
+    // improvement is divided by at least this floor: `tolerance` times the objective at L = 0.
     const nothing = Math.max(options.tolerance * options.lambda * options.margin, Number.MIN_VALUE);
     const { point, before, gradient, direction, start, add, copy } = map.vectors;
     map.take(options.axes);

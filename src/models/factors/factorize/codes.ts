@@ -14,7 +14,7 @@ import { factorizeRows } from './program.ts';
 /** Maximum number of columns named in a message. */
 const namedColumns = 5;
 
-/** The columns with negative numbers, as far as a sample of the rows shows them. */
+/** Names the columns that have negative values in a sample of the rows, for a message. Empty if too many or none. */
 function negativeColumns({ host: { arena } }: Pick<Session, 'host'>, data: Samples): string {
   const { least = [] } = (data.spill === undefined && seenOf(arena, data)) || {};
   const names = least.flatMap((x, column) =>

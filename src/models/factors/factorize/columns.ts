@@ -62,7 +62,7 @@ export function openColumns(ctx: Scheduler, shape: Shape, gaps: boolean) {
       kernels.codes_gram(d, k, width, 0, V, own);
       for (let t = 0; t < k; t++) squares += f64[own / 8 + t * width + t]!;
       kernels.basis_floats(width, width, ones, width * 8, own, gram);
-      // Σ_j h_j: the kernel subtracts a shift, which is 0 here, and adds up the rows.
+      // Computes each vector's sum, Σ_j h_j. `rows_shift` subtracts a shift before it sums, so pass it zeros.
       f32.fill(0, totals / 4, totals / 4 + width);
       f64.fill(0, own / 8, own / 8 + width);
       kernels.rows_shift(d, width, totals, 0, V, own);
@@ -108,7 +108,7 @@ export function openColumns(ctx: Scheduler, shape: Shape, gaps: boolean) {
         work: own,
       });
     },
-    /** The constant initial value of w for which a reconstructed row has the mean of the data. */
+    /** Initial value for all codes w, chosen so that a reconstructed row has the same mean as the data. */
     even: (mean: number) => (mean * d) / Math.max(sumOf(f32, totals / 4, k), 1e-30),
   };
 }

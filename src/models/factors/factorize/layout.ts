@@ -21,7 +21,7 @@ export type FactorizeOptions = {
   readonly nonzeros: number;
   /** Number of rows after which H is updated; 0: after all rows. */
   readonly batchSize: number;
-  /** Address of the initial H, rank × d f32. If 0, H starts with random numbers, or a dictionary with random rows. */
+  /** Address of the initial H, rank × d f32. If 0, H is random: random data rows for a dictionary, else numbers. */
   readonly first: number;
   /** True if the initial H does not come from a model, and must be scaled to the data. */
   readonly fresh: boolean;

@@ -125,7 +125,7 @@ const LEAST = 1e-30;
 const shrunk = (a: number, { l1, signed }: Coding) =>
   Math.max(a - l1, 0) + (signed ? Math.min(a + l1, 0) : 0);
 
-/** G w − a */
+/** Gradient of the squared loss with respect to the codes: G w − a, where a = H x. */
 const gradientOf = ({ gram }: Factors, a: Numbers, w: Numbers): Numbers =>
   a.map((own, t) => w.reduce((sum, x, s) => (x === 0 ? sum : sum + x * gram[t]![s]!), -own));
 

@@ -102,7 +102,7 @@ function* settle(
     const sums = yield* rows.map('update', cellsOf(shape), { begin, isFinal: true, gaps });
     begin = undefined;
     const [found = 0, penalty = 0, ...weights] = f64.slice(sums / 8, sums / 8 + 2 + k);
-    // For dense rows this sum is the residual itself; otherwise it includes the penalty.
+    // With dense rows and the squared loss, `found` is the loss. Otherwise it includes `penalty` and lacks `constant`.
     const isLeft = !isDivergence && data.storage !== 'csr';
     const loss = isLeft ? found : found + constant - penalty;
     objective = loss + penalty + cost;

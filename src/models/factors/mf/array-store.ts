@@ -30,7 +30,7 @@ export type ArrayStore = {
   keep(groups: readonly Made[]): readonly Kept[];
   /** Brings a group into memory, and returns its address, which is valid until the next call. */
   open(place: Place): number;
-  /** Writes changes of the opened group back, from an offset to its end. */
+  /** Writes the opened group back to the file, from offset `from` to the group's end. */
   save(place: Place, from: number): void;
 };
 

@@ -13,7 +13,7 @@ const rankMax = 31;
 /** Memory limit for the choice rows of all users and items. In very large models the main factors need the memory. */
 const rowsBytesMax = 2 ** 29;
 
-/** Floats in a row: the factors, and at least one more direction, whose strength measures the noise. */
+/** Number of floats in a row: the factors, plus at least one extra direction that estimates the noise level. */
 export function choiceLanes(setup: Sized): number {
   const { users, items } = ratingsOf(setup);
   const room = Math.floor(rowsBytesMax / 16 / (users + items)) * 4;

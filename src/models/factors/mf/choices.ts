@@ -24,7 +24,7 @@ import { call } from '../../call.ts';
 
 /** Approximate number of ratings in the sample. */
 const sampleRatings = 500_000;
-/** Turns on the sample. */
+/** Number of turns (iterations) that use only the sample of users. */
 const sampleTurns = 3;
 /** Directions weaker than this share of the mean strength count as noise, even if there are few of them. */
 const noiseShare = 0.25;
@@ -42,7 +42,7 @@ function planTurn(ctx: Scheduler<MfOptions>, grid: number, isLast: boolean): voi
   for (let part = 1; part < grid; part++) kernels.f32_add(cells, sums + part * cells * 4, sums);
   const { eigen } = openTall(ctx, { d: 0, most: lanes, work: ctx.buffer('choiceWork') });
   const { values, vectors } = eigen(lanes, (i, j) => arena.f32[sums / 4 + i * lanes + j]!);
-  // The rows were multiplied by XᵀX, so the values are squares of its eigenvalues.
+  // The rows were multiplied by XᵀX, so `values` are the squared eigenvalues of XᵀX.
   const strengths = values.map((value) => Math.sqrt(Math.max(0, value)));
   const mean = strengths.reduce((sum, one) => sum + one, 0) / Math.min(users, items);
   const noise = Math.max(strengths[rank]!, noiseShare * mean);

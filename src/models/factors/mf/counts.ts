@@ -41,7 +41,7 @@ async function unpackOnce(
 
 /** Packs a byte for each user: 1 if the user has ratings. */
 export async function packRated({ host }: Session, counts: number, users: number): Promise<string> {
-  // A loop, since `from` with a function would first copy the counts to a list.
+  // A plain loop, because `Uint8Array.from` with a callback would first copy the counts to an array.
   const rated = new Uint8Array(users);
   for (let user = 0; user < users; user++) {
     if (host.arena.i32[counts / 4 + user]! > 0) rated[user] = 1;

@@ -88,7 +88,7 @@ export function beginPart(
   });
 }
 
-/** The piece that holds Σ v of each item, 8 bytes each. Its memory is later reused for the choice factors. */
+/** Name of the piece for each item's rating sum Σ v (8 bytes). The choice factors later reuse its memory. */
 const sumsPlace = 'itemChoices';
 
 const itemSpread = 0.1;

@@ -83,8 +83,8 @@ export type MfShape = {
 };
 
 /**
- * The shape of the grid. G depends only on the data, not on the workers, so the result does not depend on them. 8
- * parts keep a block's items in cache up to tens of millions of ratings; more ratings or items need more parts.
+ * The shape of the grid. G depends only on the data, so the result is the same for any number of workers.
+ * With G = 8, a block's items fit into the cache up to tens of millions of ratings. More ratings or items raise G.
  */
 export function mfShape(setup: Sized): MfShape {
   const { count, items } = ratingsOf(setup);
@@ -137,7 +137,7 @@ export const result = {
   rmse: 3,
   converged: 4,
   testRmse: 5,
-  /** Distance between neighbouring ratings if they are stored as codes; 0 if they are stored as f32. */
+  /** Quantisation step of the ratings, such as 0.5 for half stars; 0 if they are stored as f32. */
   step: 6,
   passes: 7,
   /** λ of the objective. */
@@ -175,7 +175,10 @@ export function spreadOfRatings(ctx: Buffers & { readonly data: Dataset }) {
 export const lambdaFor = ({ lambda, relative }: MfOptions, deviation: number): number =>
   lambda * (relative.lambda ? deviation : 1);
 
-/** Common step sizes of star ratings. A chunk's mask has bit i set if all ratings are minimum + ratingSteps[i]·k. */
+/**
+ * Common step sizes of star ratings. Bit i of a chunk's mask is set if every rating in the chunk is the minimum plus a
+ * multiple of `ratingSteps[i]`.
+ */
 export const ratingSteps = [1, 0.5, 0.25, 0.1] as const;
 
 /** Address of the {scale, base} that decodes quantised ratings; 0 if the grid has f32 ratings. */

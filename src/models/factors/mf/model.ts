@@ -109,7 +109,7 @@ async function train(session: Session, request: MfRequest): Promise<Learnt> {
     mean: data.mean,
   };
   const factors = laidFactors({ session, run: done, data, chosen }, tensorsOf(mfState, facts, {}));
-  // With the default number of passes, als and ccd stop on purpose before the minimum, which would fit noise.
+  // By default als and ccd stop before convergence on purpose, to avoid overfitting. That is not a failure.
   const ended = request.passes === undefined ? null : false;
   const end =
     'tolerance' in options

@@ -12,7 +12,7 @@ import { factsOf, fitOf, rankingFactors, rowBytesOf, type Facts } from './packed
 /** Number of ratings that the kernel gathers at a time. */
 const gathered = 256;
 
-/** Σ q qᵀ over all items. */
+/** Computes the Gram matrix of the item rows, Σ q qᵀ over all items, and returns its address. */
 function momentsOf({ host }: Session, facts: Facts, items: number): number {
   const { arena, kernels } = host;
   const rowBytes = rowBytesOf(facts);

@@ -15,9 +15,9 @@ const [updatesMin, sgdPassesMax] = [200_000, 40];
 export const defaultTolerance = 1e-4;
 const defaultShrinkage = 5;
 /**
- * Default λ, as a multiple of the ratings' standard deviation (absolute for implicit counts). It must scale because the
- * penalty grows linearly with the ratings, while the squared error grows quadratically. als and ccd reach the minimum,
- * so they need more regularization than SGD, which stops early.
+ * Default λ, as a multiple of the ratings' standard deviation (absolute for implicit counts). λ must follow the rating
+ * scale, because the penalty grows linearly with that scale, while the squared error grows quadratically.
+ * als and ccd reach the minimum, so they need more regularization than SGD, which stops early.
  */
 const defaultLambda = { sgd: 0.02, als: 0.05, ccd: 0.05, implicit: 0.02 } as const;
 
@@ -98,8 +98,9 @@ function settled({ options: given, data }: Pick<MfRequest, 'options' | 'data'>) 
 type Settled = ReturnType<typeof settled>;
 
 /**
- * Default learning rate. Factors change with each rating of a row, so rows with many ratings need shorter steps; the
- * side with more ratings per row decides. MovieLens-100K, with 95 for each user, is best at 0.12.
+ * Default learning rate. Every rating updates its user and its item, so more ratings per row need shorter steps. The
+ * rate depends on the mean number of ratings per user or per item, whichever is larger.
+ * On MovieLens-100K, with 95 ratings per user, the best rate is 0.12.
  */
 function learningRateFor({ users, items, count }: Ratings): number {
   const most = count / Math.min(users, items);
@@ -107,7 +108,7 @@ function learningRateFor({ users, items, count }: Ratings): number {
 }
 
 /**
- * Default number of factors. With few items, many factors overfit counts. About 0.4 √items gave the best
+ * Default rank. For implicit feedback with few items, a high rank overfits. About 0.4 √items gave the best
  * recommendations, both on 60 to 1,682 films of MovieLens 100K and on 100 to 1,600 words of news.
  */
 function rankFor({ data: { items }, from }: MfRequest, implicit: boolean): number {

@@ -79,7 +79,7 @@ export function leastLiked(trained: TrainedModel): number {
   return likedFrom({ mean: own ?? middle }, confidence > 0);
 }
 
-/** Factors whose products score pairs of a user and an item, and the names of their tensors. */
+/** Sizes and tensor names of a set of user and item factors. Their dot product is the score of a user–item pair. */
 export type Factors = Pick<Facts, 'users' | 'items' | 'rank' | 'bias'> & {
   readonly tensors: { readonly user: string; readonly item: string };
 };

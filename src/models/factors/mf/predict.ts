@@ -16,7 +16,7 @@ export type Scorer = {
   readonly rowBytes: number;
   readonly bias: boolean;
   readonly mean: number;
-  /** Unit of the products of rows; default: 1. */
+  /** Factor that converts the dot product of a user row and an item row to rating units; default 1. */
   readonly scale?: number;
   readonly low: number;
   readonly high: number;

@@ -101,7 +101,7 @@ function rankPart(ctx: MfContext, part: number, knownOf: Known): void {
   ctx.share('ranks', part * bytes, bytes);
 }
 
-/** For sgd, whose ratings of a part are in chunks. */
+/** `rankPart` for sgd, which stores a part's ratings in chunks. */
 export function rankGridPart(ctx: MfContext, part: number): void {
   rankPart(ctx, part, (users) => {
     const items = new Map(users.map((user) => [user, [] as number[]]));
@@ -113,7 +113,7 @@ export function rankGridPart(ctx: MfContext, part: number): void {
   });
 }
 
-/** For als and ccd, whose ratings of a part are sorted by user. */
+/** `rankPart` for als and ccd, which store a part's ratings sorted by user. */
 export function rankRowsPart(ctx: RowsContext, part: number): void {
   const { arena, kernels, state } = ctx;
   const { first } = partRange(ctx, 'user', part);

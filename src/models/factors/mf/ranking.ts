@@ -30,7 +30,7 @@ export const rankCells = 1 + 2 * measures.length;
 
 /** The lowest rating that counts as "liked": anything above 0 for counts, else the mean rating. */
 export function likedFrom({ mean }: Pick<Ratings, 'mean'>, implicit: boolean): number {
-  // If all ratings are equal, their computed mean may be slightly higher.
+  // The margin covers rounding: if all ratings are equal, their computed mean may be slightly above them.
   return implicit ? Number.MIN_VALUE : mean - 1e-6 * Math.abs(mean);
 }
 

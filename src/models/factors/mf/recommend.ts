@@ -86,7 +86,10 @@ function search(
   arena.i32[counts / 4 + k] = count;
 }
 
-/** Predicts ratings for the items recommended to `users[k]`. `item`: address of row indices that override theirs. */
+/**
+ * Predicts ratings for the items recommended to `users[k]`.
+ * `item`: address of the items' row indices; by default the item indices in the user's list.
+ */
 function rate(
   tools: Tools,
   { size, ratings, top, users }: MfRecommendOptions,
@@ -120,7 +123,7 @@ export const mfRecommend = defineProgram<
   },
 });
 
-/** Marks items with too few ratings: items × u8, 1 for these. Models of earlier versions have no counts. */
+/** Builds a u8 mask of the items with fewer than `least` ratings. Models of earlier versions lack the counts. */
 async function rareItems(session: Session, trained: TrainedModel, least: number) {
   const { arena, kernels } = session.host;
   const { items, bias } = factsOf(trained);
@@ -361,8 +364,8 @@ export async function recommend(
 }
 
 /**
- * For each asked item the most similar ones, best first: their factors point in the same direction. The score is the
- * cosine of the angle between them; 0 or less means unrelated or opposite items, which are left out.
+ * Finds the most similar items for each requested item, best first. The score is the cosine similarity of their
+ * factors. Items with a score of 0 or less are unrelated or opposite, and are left out.
  */
 export async function itemsAlike(
   session: Session,

@@ -78,7 +78,7 @@ function planUnits(ctx: Scheduler<MfOptions>): void {
     .reduce((all, one) => all & one, -1);
   const step = ratingSteps.find((_, bit) => (mask & (1 << bit)) !== 0) ?? 0;
   setResults(ctx, { mean, scale, step, lambda: lambdaFor(ctx.options, scale) });
-  // v = (minimum + step·k − μ)/σ
+  // Scale and base that decode a quantised rating k to its normalized value v = (minimum + step·k − μ)/σ.
   ctx.arena.f32.set([step / scale, (minimum - mean) / scale], ctx.buffer('code') / 4);
   ctx.share('code', 0, 8);
   ctx.share('results', 0, resultsBytes);
@@ -305,8 +305,8 @@ function* steps(ctx: Scheduler<MfOptions>): Walk<void> {
   yield* run('partition', chunks, { side: 'user', isLast: true });
   yield* sortTests(ctx);
   yield* run('build', onParts(ctx, grid));
-  // Costs are measured, as the time of a rating depends on the cache. The result does not depend on the thread that
-  // updates a block.
+  // Blocks are distributed by their measured time, because the time per rating depends on the cache. The result is
+  // the same whichever thread updates a block.
   const costs = createCosts((block) => ratingsIn(ctx, block));
   yield* trainPasses(ctx, costs);
   yield* learnGridChoices(ctx);

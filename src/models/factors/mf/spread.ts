@@ -111,8 +111,8 @@ const pageBytes = 4096;
 const pagesAtOnce = 1024;
 
 /**
- * Touches each page of a new piece. The OS maps pages on first use. For a large piece on a busy machine that takes
- * longer than a push is allowed to, so inside a kernel it would be mistaken for an endless loop.
+ * Touches each page of a new piece, because the OS maps pages on first use. On a busy machine, mapping a large piece
+ * can exceed the time limit of a push. Inside a kernel, that delay would be mistaken for an endless loop.
  */
 function touch({ arena, poll }: MfContext, at: number, bytes: number): void {
   for (let page = 0; page * pageBytes < bytes; page++) {
@@ -137,7 +137,7 @@ export function makePiece(
     const { first } = partRange(ctx, side, part);
     return pieces.lay(part, sizes[part]!, shownAt(ctx, name) + first * each);
   }
-  // With als and ccd pieces stay on their host.
+  // With als and ccd, a piece stays on its host. With sgd, pieces rotate, so each has room for the largest part.
   const room = ctx.options.byRow === true ? sizes[part] : Math.max(...sizes);
   const at = pieces.make(part, sizes[part]!, room);
   touch(ctx, at, sizes[part]!);

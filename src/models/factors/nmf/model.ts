@@ -132,7 +132,7 @@ function solve(session: Session, trained: TrainedModel, data: Samples) {
   return encodeRows(session, data, { ...kind, ...own, ...penaltyOf(penalty) });
 }
 
-/** Relative error ‖X − W H‖ / ‖X‖; or the divergence of all numbers from W H. */
+/** The error metric: the total KL divergence of X from W H for that loss, else the relative error ‖X − W H‖ / ‖X‖. */
 const errorOf = (loss: Facts['loss'], left: number, squares: number): Metrics =>
   loss === 'kullback-leibler' ? { divergence: left } : { error: relativeError(left, squares) };
 

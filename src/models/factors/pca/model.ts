@@ -46,7 +46,10 @@ const options = {
 
 type Request = TrainRequest<Samples, ValuesOf<typeof options>>;
 
-/** Component counts: the default (`usual`), and the count that memory estimates assume for a share of the variance. */
+/**
+ * `usual`: the default number of components.
+ * `sharedMost`: the number that memory estimates assume if the user asks for a share of the variance, such as 95%.
+ */
 const [usual, sharedMost] = [10, 100];
 
 /** Writes the column scales and means to the arena, and computes the total variance. */

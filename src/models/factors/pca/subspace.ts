@@ -130,13 +130,13 @@ function scale({ ctx, shape, by }: Basis, count: number, from: Tall, to: Tall): 
   ctx.kernels.basis_scale(shape.d, width, by, from.rowBytes, from.at, to.rowBytes, to.at);
 }
 
-/** Copies the block for the pass over the rows, and returns its width there. */
+/** Copies the block to the buffer `V`, which the next pass over the rows reads. Returns its padded width. */
 function publishBlock(own: Basis, { m, count }: State): number {
   const { ctx, shape, tall, by, block } = own;
   const width = widthFor(count);
   const V = ctx.buffer('V');
   ctx.kernels.basis_floats(shape.d, width, by, block.rowBytes, block.at, V);
-  // The block multiplied by the scales in f64, for its product with the means.
+  // Scale the block again, in f64, to compute its product with the column means.
   const scaled = right(own.images, m);
   scale(own, count, block, scaled);
   const shift = tall.cross(own.means, 1, scaled, count);
@@ -267,7 +267,7 @@ export const subspaceProgram = mapRows({
         const explained = values.slice(0, k).reduce((a, b) => a + b, 0);
         ctx.report({ pass: state.pass, gap, explained });
         if (!(gap > options.tolerance) || state.pass >= options.passes || ctx.ending) return true;
-        // Unconverged wanted vectors go into the next block first. Other residuals pad the block to its full width.
+        // The next block starts with the residuals of the top k vectors that have not converged. Others fill its width.
         const wanted = open.filter((t) => t < k && shareOf(t) > options.tolerance);
         const next = [...wanted, ...open.filter((t) => !wanted.includes(t))];
         next.length = Math.min(next.length, widthFor(wanted.length));

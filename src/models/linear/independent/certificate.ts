@@ -7,8 +7,8 @@
 //   square     −f*(−θ) = θ y − θ²/2            logistic   −f*(−θ) = H(|θ|)
 //
 // If l2 is 0, s shrinks θ until no |x_jᵀθ/n| is above l1. With an intercept, Σ θ must be 0. For the squared loss
-// centred columns are enough for that. For the logistic loss, b first moves to its optimum; then the θ of the class
-// with the larger sum shrink until both classes balance.
+// centred columns are enough for that. For the logistic loss, b first moves to its optimum; then θ is scaled down in
+// the class with the larger sum, until both classes balance.
 import type { Flow } from './flow.ts';
 import { cell } from './layout.ts';
 import { ask, rowsOf, sumCell, type Problem } from './scheduler.ts';
@@ -35,7 +35,7 @@ function* balance(problem: Problem): Flow<PhaseWork, At> {
     const slope = sumCell(problem, cell.slopes);
     const curvature = sumCell(problem, cell.curvature);
     if (Math.abs(slope) <= balanced * n || !(curvature > 0)) break;
-    // Where the loss is nearly linear, Newton's steps are too long: they are limited to 1.
+    // Clamp the Newton step to ±1: it overshoots where the loss is nearly linear.
     problem.offset -= Math.max(-1, Math.min(1, slope / curvature));
     yield* measure(problem);
   }

@@ -45,14 +45,14 @@ export type PhasesOptions = Lambdas & {
   /** The run ends when the gap is at most this share of the objective, or of the objective at w = 0 (`relativeTo`). */
   readonly tolerance: number;
   /**
-   * Shortens the steps whenever the objective does not fall from one certificate to the next. Eventually they are
-   * safe for any set of variables in flight. Without damping a run can diverge, and then reports that.
+   * Shortens the steps whenever the objective does not fall from one certificate to the next. The shortest steps are
+   * safe for any set of variables in flight. Without damping a run can diverge; it then reports the divergence.
    */
   readonly damping: boolean;
   readonly relativeTo: 'objective' | 'start';
   /** Limit of passes for one λ. A pass has one update for each variable, on average. */
   readonly passes: number;
-  /** Passes between two certificates; in long runs there are more passes between them. */
+  /** Minimum number of passes between two certificates (duality gap checks). The interval grows in long runs. */
   readonly certifyEvery: number;
   /** Measures the correlations of all pairs in flight (audit.ts). */
   readonly audit: boolean;

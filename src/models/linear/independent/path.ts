@@ -89,7 +89,7 @@ function* beginAt(solve: Solve, { weights, intercept }: FirstWeights): Flow<Phas
   yield* ask(problem, { kind: 'begin' });
 }
 
-/** Returns the solution of the last λ as the model. */
+/** Writes the run's results. The solution of the last λ becomes the model. */
 function finish({ problem, counts, correlations, ...solve }: Solve, lambdas: number): void {
   const { ctx, shape } = problem;
   results.write(ctx, {

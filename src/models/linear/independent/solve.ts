@@ -136,7 +136,7 @@ function* beginPhase(solve: Solve, phase: Phase): Flow<PhaseWork> {
 
 const shrink = (x: number, by: number) => Math.sign(x) * Math.max(0, Math.abs(x) - by);
 
-/** Σ g over all rows, at the point where the phase was computed. */
+/** Sum of the loss slopes g over all rows, at the weights that the phase saw. */
 function slopesOf({ ctx, shape }: Problem, flight: Flight): number {
   const { options, partitions, arena } = ctx;
   if (options.loss === 'square') return -(ctx.data as { rows: number }).rows * flight.offset;
@@ -168,8 +168,8 @@ function update(problem: Problem, flight: Flight): Float64Array {
     problem.offset -= (to - w) * r * m;
     return Math.abs(to - w) * Math.sqrt(h);
   });
-  // Phases in flight have not seen the last step of the intercept. So the intercept moves only once in `pipeline` + 1
-  // phases: by then a phase has seen that step.
+  // Update the intercept only once every `pipeline` + 1 phases. The phases in between began before the last update,
+  // so their gradients do not include it.
   if (options.loss === 'logistic' && options.intercept) {
     if (flight.number % (options.pipeline + 1) === 0) {
       problem.offset -= (4 * slopes) / (n * problem.rowWeight);
@@ -193,9 +193,9 @@ function* endOldest(solve: Solve): Flow<PhaseWork> {
 }
 
 /**
- * Sets each variable's priority to how far it would move, given the gradient of the last certificate. With only the
- * |Δ| of past updates, a variable that the filter rejects for one of higher priority would starve. On clusters of
- * near-duplicate columns the run would then stall above the optimum.
+ * Sets each variable's priority to how far it would move, given the gradient of the last certificate. Priorities from
+ * past updates (|Δ|) are not enough: the filter would keep rejecting a variable that correlates with one of higher
+ * priority. On clusters of near-duplicate columns the run would then stall above the optimum.
  */
 function refresh({ problem, schedule }: Solve): void {
   const { ctx, weights, curvatures, shape } = problem;

@@ -110,9 +110,9 @@ function squares(ctx: PhasesContext, p: number, point: { readonly mean: number }
 }
 
 /**
- * Computes the products of each new candidate with all candidates, a line of `count` for each new one. There are two
- * ways, and the one with less work is taken: through the columns of all candidates, or through the rows in which the
- * new candidate occurs. So a rare column costs only its own few rows.
+ * Computes the dot product of each new candidate's column with every candidate's column: `fresh` × `count` values.
+ * It takes the cheaper of two ways: scanning the columns of all candidates, or scanning the rows in which the new
+ * candidate occurs. So a rare column costs only its own few rows.
  */
 function products(ctx: PhasesContext, p: number, { count, fresh }: Moments): void {
   const { columns, rows, column } = partOf(ctx, p);

@@ -38,7 +38,7 @@ function violatorsOf({ lane, l1, survivors }: Ask): {
   };
 }
 
-/** Returns the worst violators, by a dynamic schedule over the violators alone. */
+/** Returns up to `want` variables that violate optimality most. A dynamic schedule picks them among the violators. */
 function worst(ask: Ask, want: number, prng: Prng): Int32Array {
   const { variables, priorities } = violatorsOf(ask);
   if (variables.length <= want) return variables;

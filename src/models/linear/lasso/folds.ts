@@ -1,5 +1,5 @@
 // Cross-validation. While the path of a fold is solved, the fold's rows have weight 0; their squared errors are the
-// fold's score. All folds use the columns of the whole data; the vectors of each fold are its own.
+// fold's score. All folds share the data's columns, but each fold has its own solver vectors.
 import {
   columnsAt,
   fact,

@@ -26,7 +26,7 @@ export type LassoOptions = Lambdas & {
   /** Maximum number of block solves per λ. */
   readonly passes: number;
   readonly schedule: ScheduleKind;
-  /** Largest number of variables in a working set. The second moments of all its pairs are kept. */
+  /** Maximum number of variables in the working set. The solver keeps their full Gram matrix. */
   readonly slots: number;
   /** Address of the f32 coefficients that the solve of a single λ starts from; absent: it starts from 0. */
   readonly from?: number;
@@ -66,7 +66,7 @@ export const result = {
 } as const;
 export const resultCells = 8;
 
-/** Largest number of λ values. With folds, a path whose last value is the best one is continued to twice its length. */
+/** Maximum number of λ values. If cross-validation picks the last λ, the path is extended to twice its length. */
 export const lambdasMax = ({ folds, path }: Pick<LassoOptions, 'folds' | 'path'>) =>
   Math.max(1, folds > 0 ? 2 * path : path);
 export const resultsBytes = (options: Pick<LassoOptions, 'folds' | 'path'>): number =>
@@ -95,7 +95,7 @@ export type Shape = {
   readonly packed: number;
 };
 
-/** Maximum slots per row of data. Without an L2 penalty, the solution has at most as many nonzeros as rows. */
+/** Caps a pure lasso's working set at this multiple of the row count: a solution has no more nonzeros than rows. */
 const slotsPerRow = 4;
 const slotsLeast = 512;
 
@@ -164,7 +164,7 @@ export function laneSizes(shape: Shape) {
     places: partitions * placesBytes,
     masks: partitions * 4,
 
-    // By row: its weight, which is 0 if it is held out; v; z = mask · v.
+    // By row: weight (0 if held out), residual v, and masked residual z = mask · v.
     mask: perRow,
     residuals: perRow,
     maskedResiduals: perRow,
@@ -173,7 +173,7 @@ export function laneSizes(shape: Shape) {
     sums: partitions * sumsLine,
     parts: partitions * perColumn,
 
-    // By column: m; t; ω; c = x̃'r/n; u = β/t; its slot, or −1.
+    // By column: mean m, scale t, penalty factor ω, correlation c = x̃'r/n, coefficient u = β/t, and slot (or −1).
     means: perColumn,
     scales: perColumn,
     penaltyFactors: perColumn,

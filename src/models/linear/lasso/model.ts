@@ -200,9 +200,9 @@ const worthwhile = 0.8;
 const trainingsMax = 8;
 
 /**
- * Solves with a λ in proportion to the errors (scaled lasso, Sun and Zhang 2012), so that a nearly exact relation is
- * not shrunk more than a noisy one. The first training has the usual λ. While the errors are small and fall, each
- * further training has a λ in proportion to the errors of the training before.
+ * Scaled lasso (Sun and Zhang 2012): λ is proportional to the RMSE, so that a nearly exact relation is not shrunk more
+ * than a noisy one. The first training uses the default λ. While the RMSE is small and still falling, the model is
+ * retrained with λ scaled by the latest RMSE.
  */
 async function solveByErrors(
   session: Session,
@@ -288,7 +288,8 @@ function needs(sketched: Sketched, given: LassoValues & { loss?: string }): numb
   const { rows, columns, storage } = data;
   const isSparse = storage === 'csr';
   const known = isSparse ? 8 * rows + 12 * columns * partitions : 0;
-  // Workers that solve folds alone have vectors of their own. Packed columns take only what is left (layout.ts).
+  // Each worker that solves a fold alone needs its own lane (set of vectors).
+  // Packed columns are not counted: they use only leftover memory (layout.ts).
   const lanes = 1 + Math.min(threads, options.folds);
   return lanes * buffers + (isSparse ? 2 : 1) * writtenBytes(data) + 32 * rows + known;
 }

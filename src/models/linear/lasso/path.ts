@@ -131,7 +131,7 @@ function* chooseLambda(
   const { lane, results } = job;
   const { options } = lane;
   yield* crossValidate(job, 0);
-  // If the last λ, the smallest one, is the best, still smaller ones may be better.
+  // If the smallest λ wins, extend the path: an even smaller λ may be better.
   if (bestLambdas(lane, results).best === state.chosen && !lane.ending()) {
     setLambdas(job, lambdasOf(options, most, lambdasMax(options)));
     yield* crossValidate(job, state.chosen + 1);

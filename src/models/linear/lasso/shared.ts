@@ -44,7 +44,7 @@ export async function solveShared(
     ...options,
     loss: squares,
     scale,
-    // `passes` limits the blocks of program.ts. A block is worth several passes of this solver.
+    // `options.passes` counts the block solves of program.ts. One block solve equals several passes of this solver.
     passes: 10 * options.passes,
     ...(request.from && { from: firstLine(session, request.from) }),
   });

@@ -114,7 +114,7 @@ type Certificate = {
   /** `most`: the largest |g|/ω. `s`: min(1, λ₁ / most). */
   readonly most: number;
   readonly s: number;
-  /** Σ ω|u| */
+  /** The weighted L1 norm of the coefficients, Σ ω|u|. */
   readonly ones: number;
 };
 
@@ -140,7 +140,7 @@ function certify(solver: Solver, { l1, l2 }: Penalty, survivors: Survivors): Cer
   return { objective, gap: Math.max(0, objective - dual), nonzeros, most, s, ones };
 }
 
-/** The largest |c|/ω at β = 0. If λ₁ is at least this number, all variables are 0 at the optimum. */
+/** The smallest λ₁ for which all variables are 0 at the optimum: the largest |c|/ω at β = 0. */
 export function largestSlope(solver: Solver): number {
   const { lane } = solver;
   const out = lane.at('scalars');
@@ -166,9 +166,10 @@ function screen(
 type Aim = { readonly gap: number; readonly ones: number; readonly most: number };
 
 /**
- * Returns the largest violation of optimality, in units of ω, that leaves a gap of at most `gap`. A violation v lowers
- * the dual by about v Σ ω|u|. An L2 penalty's conjugate gives a second estimate: v²/2λ₂ per variable. The first
- * estimate is useless while nearly all variables are 0. Then the violation need only fall well below its last value.
+ * Returns the tolerance for a block: the largest optimality violation v, in units of ω, that keeps the duality gap
+ * within `gap`. There are two estimates of the gap that v causes: v Σ ω|u|, and, from the conjugate of an L2 penalty,
+ * v²/2λ₂ per variable. The first estimate is useless while nearly all variables are 0. In that case the violation only
+ * has to fall well below its last value.
  */
 function blockTolerance({ used }: Solver, { l1, l2 }: Penalty, { gap, ones, most }: Aim): number {
   const byRidge = Math.sqrt((2 * l2 * gap) / Math.max(1, used));
@@ -315,7 +316,7 @@ export function* solveAt(
     const step: Step = solver.sweeping
       ? sweep(solver, penalty, { ...found, survivors })
       : block(solver, penalty, { ...found, gap, damping });
-    // Near the end, this gradient covers all variables, so that no further one is needed if this block was the last.
+    // Near convergence, compute the gradient of all variables. If this block is the last, that saves another pass.
     if (found.gap <= nearEnd * target) survivors = 'all';
     yield* gradient(solver, { ...step, survivors });
     const after = certify(solver, penalty, survivors);

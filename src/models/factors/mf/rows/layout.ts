@@ -19,7 +19,7 @@ export type RowsOptions = MfOptions & {
   /** Confidence a of implicit feedback, c = 1 + a·r; 0: ratings are explicit. */
   readonly confidence: number;
   readonly nonNegative: boolean;
-  /** Numbers in a block of factors; 0: chosen by solver and rank. */
+  /** Number of factors per block; 0: derived from the solver and the rank. */
   readonly subspace: number;
   /** Training ends when a pass lowers the objective by less than this share. */
   readonly tolerance: number;
@@ -43,7 +43,7 @@ export const roomBytes = 8 * 1024 * 1024;
 const blockLanes = { als: 16, ccd: 8 } as const;
 
 export type RowsShape = MfShape & {
-  /** Numbers in a block of factors, a multiple of 4, and the number of blocks. */
+  /** `b`: number of factors per block, a multiple of 4. `blocks`: number of blocks. */
   readonly b: number;
   readonly blocks: number;
   /** True if the first passes use only an eighth of the users, as a pilot. */
@@ -91,7 +91,7 @@ export const lineOf = (placeOf: (name: LineName) => number): Line =>
 
 type Buffers = Pick<Context<RowsOptions>, 'arena' | 'buffer'>;
 
-/** Address of a part's line. The pilot has lines of its own, in which rows end earlier. */
+/** Address of a part's line (descriptor). The pilot has its own lines, which cover only its ratings of each row. */
 export function lineAt(ctx: Buffers, side: Side, part: number, pilot = false): number {
   return ctx.buffer(`${side}${pilot ? 'Pilot' : ''}Lines`) + part * lineBytes;
 }

@@ -48,7 +48,7 @@ function* solveSide({ ctx, costs }: Course, work: Solving): Walk<void> {
   yield* moments(ctx, work.side);
 }
 
-/** Length of the steps in a pass, and their λ. */
+/** Over-relaxation factor ω and penalty λ of a pass. */
 type Pace = Pick<Solving, 'omega' | 'lambda'>;
 
 function* alternate(course: Course, pilot: boolean, pace: Pace): Walk<void> {
@@ -140,7 +140,7 @@ function putTogether(ctx: Scheduler<RowsOptions>, state: State): void {
 /** The index of the first pass (negative with a warm-up), and ω and λ of each pass. */
 function planPasses(ctx: Scheduler<RowsOptions>) {
   const { options } = ctx;
-  // A warm start needs no pilot and no penalty for noise: the model's directions are good already.
+  // A warm start skips the pilot and the larger initial λ (penalty.ts): the model's factors are already good.
   const isFirst = options.from === undefined;
   const pilot = rowsShape(ctx).pilot && isFirst;
   const deviation = options.continuation && isFirst ? resultOf(ctx, 'scale') : 0;

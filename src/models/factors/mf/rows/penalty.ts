@@ -18,7 +18,7 @@ const fallPasses = 4;
 /** λ snaps to the requested value once it is within this factor of it. */
 const near = 1.25;
 
-/** λ_noise when training on all ratings of one in `every` users. */
+/** λ_noise for a training that uses only 1 / `every` of the users, with all their ratings. */
 export function noisePenalty(data: Ratings, deviation: number, every: number): number {
   const { users, items, count } = data;
   return noiseShare * deviation * (Math.sqrt(users / count) + Math.sqrt((items * every) / count));

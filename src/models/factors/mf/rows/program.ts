@@ -64,7 +64,7 @@ function* finish(ctx: Scheduler<RowsOptions>): Walk<void> {
 /** For load balancing, a row's fixed cost equals 8 ratings. Seeds of 0 leave the ids unshuffled. */
 const order = { each: 8, seeds: { user: 0, item: 0 } };
 
-/** Computes the mean of the ratings, and their standard deviation for the first penalty. */
+/** Computes the mean and standard deviation of the ratings. The deviation sets the initial λ (penalty.ts). */
 function planUnits(ctx: Scheduler<RowsOptions>): void {
   const { mean, deviation } = spreadOfRatings(ctx);
   const results = ctx.buffer('results') / 8;

@@ -30,7 +30,7 @@ export function longestRow(
   return Math.max(...longest);
 }
 
-/** The task of a phase: blocks of the rows of a side. */
+/** The task of a phase: solve the given factor `blocks` in the rows of `side` (users or items). */
 export type Solving = {
   readonly side: Side;
   readonly blocks: Range;
@@ -141,7 +141,7 @@ export function measureRows(
   const { rowBytes, skip } = state.shape;
   const sums = ctx.buffer(`${side}Sums`) + part * 16;
   arena.f64.fill(0, sums / 8, sums / 8 + 2);
-  // The errors are complete after the users' rows, which include every rating.
+  // Only user parts compute errors, so only they need the other side's rows.
   const others = side === 'user' ? nearOf(ctx, { side, name: 's', block: -1 }).rows : 0;
   const line = openPart(ctx, side, part);
   const { count, rows } = rowsOf(ctx, side, part);
