@@ -16,7 +16,7 @@ import type { Format, Probe } from '../probe/shapes.ts';
 export type RawBlock = RawRows & {
   /** The name of each document; empty without names. */
   readonly names: readonly string[];
-  /** documents × f32 years; 0 for none. */
+  /** Address of each document's year (f32); 0 without dates. */
   readonly dates: number;
 };
 
@@ -136,7 +136,7 @@ export type RawCorpus = Omit<Corpus, Counted> & {
   readonly map: number;
   /** True if words were selected by their frequency: omitted words are then no cause for a warning. */
   readonly chosen: boolean;
-  /** Tokens of unknown words that are not in the blocks. */
+  /** Number of out-of-vocabulary tokens that were already left out of the blocks. */
   readonly unknown: number;
   readonly dated: boolean;
   readonly named: boolean;

@@ -8,7 +8,7 @@ import type { CorpusOptions } from './options.ts';
 /** Column indices, −1 if absent. Without a text column, each remaining column holds the counts of one word. */
 type DocumentColumns = Readonly<Record<`${'text' | 'name' | 'date' | 'label'}Field`, number>>;
 
-/** The label column of the training data; −1: the file lacks it. */
+/** Finds in this file the column that was the label in training; −1 if it is absent, or if `label` names a column. */
 function learntLabel({ names, fields }: CsvShape, { label, like }: CorpusOptions): number {
   const learnt = label === undefined ? like?.labelColumn : undefined;
   if (learnt === undefined) return -1;

@@ -22,8 +22,8 @@ const names = {
 };
 
 /**
- * Date formats allowed in a second pass, given the flags of a first pass that allowed all. Only one numeric format is
- * allowed. Dates are read month-first if all unambiguous dates are month-first.
+ * Chooses the date formats for a second pass. `notes` has the formats that the first pass found. At most one numeric
+ * format stays allowed. Ambiguous dates are read month-first if all unambiguous dates are month-first.
  */
 export function formsAfter(notes: number): { readonly forms: number; readonly dates?: string } {
   const seen = numbers.filter((bit) => (notes & bit) !== 0);

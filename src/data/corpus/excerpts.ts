@@ -13,7 +13,7 @@ const EXCERPT_CHARACTERS = 40 * CHARACTERS;
 
 let segmenter: Intl.Segmenter | undefined;
 
-/** `isWhole`: the document ends with this text. */
+/** Shortens a text to one line. `isWhole`: `text` is the whole document, not only its start. */
 export function excerptOf(text: string, isWhole: boolean): string {
   segmenter ??= new Intl.Segmenter('en', { granularity: 'grapheme' });
   const line = text.replace(/\s+/gu, ' ').trim();

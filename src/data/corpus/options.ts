@@ -38,7 +38,8 @@ export type CorpusOptions = Watch &
     /** The folders of the files are the classes of the documents. */
     readonly folderClasses?: boolean | undefined;
     /**
-     * File with one word per line. It names the word indices of a corpus, or lists the only words to count in texts.
+     * File with one word per line. For a corpus of word indices, it gives the word of each index. For texts, only its
+     * words are counted.
      */
     readonly vocabulary?: string | undefined;
     /** CSV columns, by name or 0-based index: the text, the date or year, the name or title, and the label. */

@@ -33,8 +33,8 @@ async function knownWords(session: Session, { like, vocabulary }: CorpusOptions)
 }
 
 /**
- * Bits of `lenient` in the rules. If the kernel ignores an invalid date or label, it sets bit × `PASSED` in the notes:
- * assembly/parse/text.ts.
+ * Flags for the `lenient` rule: the kernel ignores invalid dates or labels (assembly/parse/text.ts). When it ignores
+ * one, it reports this in `notes`, as the same flag multiplied by `PASSED`.
  */
 const passed = { dates: 1, labels: 2 };
 const PASSED = 2048;
@@ -73,7 +73,7 @@ function passedNotes(
   ];
 }
 
-/** The plan of a file. `forms`: allowed forms of dates; `dates`: the reason why other forms are refused. */
+/** Builds a file's parse plan. `forms`: the allowed date formats. `dates`: names of conflicting formats, for errors. */
 function planOf(
   probe: Probe,
   rules: TextRules,

@@ -25,7 +25,7 @@ import { classesOfSamples } from '../load/classes.ts';
 /** `named`: images listed in a table, loaded instead of the files under the paths. */
 type ImagesOptions = SamplesOptions & { readonly named?: readonly ListedImage[] };
 
-/** Images that share one size keep it up to `KEPT_SIDE` pixels. Otherwise the longer side becomes `USUAL_SIDE`. */
+/** Equal-sized images are not scaled if no side exceeds `KEPT_SIDE`. Otherwise the longer side becomes `USUAL_SIDE`. */
 const KEPT_SIDE = 96;
 const USUAL_SIDE = 64;
 
@@ -98,7 +98,7 @@ type Found = {
   readonly warnings: readonly string[];
 };
 
-/** Work per task, a few tenths of a second: files for a measuring task, bytes for a decoding task. */
+/** Files per measuring task, and bytes per decoding task. Either takes a few tenths of a second. */
 const MEASURED = 256;
 const DECODED_BYTES = 1 << 21;
 /** Number of files sampled to find the bit depth, or to detect unsupported formats. */

@@ -13,7 +13,7 @@ const palette = 3;
 /** Value of the ExtraSamples tag for premultiplied alpha. */
 const premultiplied = 1;
 
-/** Runs of PackBits: a count n ≥ 0 is followed by n + 1 bytes, a negative one by a byte that is repeated. */
+/** Decodes PackBits. A count n ≥ 0 precedes n + 1 literal bytes; a negative count precedes one byte to repeat. */
 function unpackBits(bytes: Uint8Array, size: number): Uint8Array {
   const out = new Uint8Array(size);
   for (let at = 0, to = 0; at < bytes.length && to < size;) {

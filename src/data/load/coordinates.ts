@@ -11,7 +11,7 @@ import { errorAt } from '../parse/codes.ts';
 import { sumOf } from '../lists.ts';
 import { allocateCleared } from '../../memory/arena.ts';
 
-/** Maximum number of rows in a block. Blocks are also cut at about as many entries as a chunk of text has. */
+/** Maximum number of rows in a block. A block also ends once it has about as many entries as a chunk of text. */
 const BLOCK_ROWS = 1 << 17;
 
 /** The plan for parsing a Matrix Market coordinate file into triples. `counts`: the values must be counts. */

@@ -33,9 +33,9 @@ import { askShared, isBroken } from './shared-tasks.ts';
 export type FilePlan = {
   readonly probe: Probe;
   readonly rules: Rules;
-  /** Facts for messages that the probe does not have. */
+  /** Extra details for error messages, which the probe cannot supply. */
   readonly wording?: Pick<Wording, 'words' | 'dates'>;
-  /** Destination of the values of the task that begins with `chunk`; blocks when absent. */
+  /** Says where a task stores its values, given the task's first chunk. Default: in blocks. */
   readonly sink?: (chunk: number) => Sink;
   /** Only measure the blocks; their data is discarded. */
   readonly measured?: true;
@@ -158,7 +158,7 @@ function wordingOf({ probe: { format, shape }, wording }: FilePlan): Wording {
   return { format, ...shape, ...wording };
 }
 
-/** The error of a violation; `lines` is the number of lines in the file before its task. */
+/** Turns a violation into an error. `lines`: the number of data lines before the task that found it. */
 export function violationError(plan: FilePlan, lines: number, violation: Violation): SystemError {
   const { probe } = plan;
   const line = probe.dataLine + lines + violation.line;

@@ -21,7 +21,7 @@ export type FilePlace = Pick<SpillFile, 'room' | 'arrayBytes'> & {
 export type Housing = {
   /** Name of the option that requests a spill file, for messages. */
   readonly option?: string;
-  /** Files with less text are always read into memory. */
+  /** Files smaller than this are always read into memory. */
   readonly leastBytes: number;
   /** Chooses where to spill; undefined if the rows stay in memory. @throws ERR_LIMIT */
   choose(sketch: Sketch): Promise<FilePlace | undefined>;

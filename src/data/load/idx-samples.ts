@@ -115,7 +115,7 @@ async function readLabels(session: Session, probe: Probe, rows: number, options:
   return { target, ...found };
 }
 
-/** idx: images of any number of dimensions ≥ 2, and their labels. */
+/** Loads an idx file of images (an array with two or more dimensions), and their labels. */
 export async function loadIdx(
   session: Session,
   probes: readonly Probe[],

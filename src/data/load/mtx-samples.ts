@@ -144,7 +144,7 @@ function noLabels({ arena }: Session, rows: number, { labels, like }: SamplesOpt
   return { target: filledWith(arena, rows, -1), classes: like?.classes ?? [], warnings };
 }
 
-/** Matrix Market: a design matrix, then its labels, unless the rows need none. */
+/** Loads Matrix Market files: the design matrix, then the labels, which are optional unless training needs them. */
 export async function loadMtx(
   session: Session,
   probes: Probes,

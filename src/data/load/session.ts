@@ -104,7 +104,7 @@ export type Session = Host & {
     tasks: readonly T[],
     failed: (result: ResultOf<T>) => boolean,
   ): Promise<readonly (ResultOf<T> | Failure)[]>;
-  /** Runs steps in any order; their answers are in order. */
+  /** Runs the steps in any order, and returns their results in the order of `steps`. */
   steps(steps: readonly Step[]): Promise<readonly number[]>;
 };
 

@@ -42,7 +42,7 @@ export async function askShared(session: Session, tasks: readonly ParseTask[]) {
     isBroken,
   );
   const own = found.map((answer, i) => [mine[i]!, answer] as const);
-  // A report is a few hundred bytes per MiB of text, plus the row names.
+  // Answers are cheap to send to all hosts: a few hundred bytes per MiB of text, plus the row names.
   const told = own.filter(([i, answer]) => isBroken(answer) || holders[i] === world.rank);
   // Copy first: deserialized arrays would otherwise be views into the buffer that the hosts share.
   const reports = (await talk.gather(serialize(told))).flatMap(

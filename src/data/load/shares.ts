@@ -63,7 +63,7 @@ export async function parseShare(session: Session, plans: readonly FilePlan[]): 
   return shareOf(session, plans, await parseFiles(session, plans, 'shared'));
 }
 
-/** The second half of `parseShare`, for readers that look at the answers first. */
+/** Like `parseShare`, for callers that have already parsed the files because they need to inspect the results. */
 export function shareOf(session: Session, plans: readonly FilePlan[], parsed: Parsed) {
   requireRows(parsed.rows, plans[0]?.probe.path ?? '');
   return fetchRows(session, parsed);
@@ -76,7 +76,7 @@ export const completed = ({ path, descriptor, end }: SpillFile): DataFile => ({
   bytes: takeBytes({ end }, 0),
 });
 
-/** This host's part of all blocks, and the number of its first row. */
+/** Trims the blocks to this host's rows. Also returns the index of the host's first row. */
 export function ownRows(
   session: Session,
   blocks: readonly SampleBlock[],

@@ -27,7 +27,7 @@ function createDoubler(delimiter: string) {
   return (given: string, isWithin: boolean): string => {
     isMarked &&= isWithin;
     const own = isMarked ? given.replace(FIELD, (text) => text.replaceAll('\\"', '""')) : given;
-    // With a quote in front, the rest of a field is read like a whole field.
+    // If the line starts inside a quoted field, prepend a quote so that it scans like the start of a field.
     const quote = isWithin ? QUOTE : '';
     const line = withoutBackslashes(quote + own, delimiter).slice(quote.length);
     isMarked ||= line !== given;
@@ -122,7 +122,7 @@ export function createPlainer(path: string, delimiter: string | undefined): Plai
       while (text[last] === '\r') last -= 1;
       const end = Math.max(text.lastIndexOf('\n', last), text.lastIndexOf('\r', last)) + 1;
       if (end === 0 && text.length > limits.lineBytesMax) {
-        // The parser reports lines that are too long.
+        // Pass an overlong line on unchanged: the parser will report it.
         rest = '';
         return text;
       }

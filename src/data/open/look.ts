@@ -167,7 +167,7 @@ async function sizeAt({ files, control, tell, given }: Session, path: string) {
 
 /**
  * Position of the label column in a file that has only labels and an optional index column; −1 for any other file.
- * An index column must ascend, unless the data file has one too: the rows may have been shuffled.
+ * The index must ascend. If the data file has an index column too, any order is accepted, as rows may be shuffled.
  */
 function labelsIn({ headings, fields, rising = [] }: CsvShape, data: CsvShape): number {
   if (fields === 1) return 0;

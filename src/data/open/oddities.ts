@@ -132,7 +132,7 @@ export function createTexts() {
     texts.set(path, text);
     return text;
   };
-  /** Ends an attempt: true if a host found text that must be rewritten. The same on all hosts. */
+  /** Ends an attempt. Returns true, on all hosts, if any host found text that must be rewritten. */
   const collect = async (talk: Talk): Promise<boolean> => {
     const own = [...texts].map(([path, { cell }]) => [path, oddIn(bitsOf(cell))] as const);
     for (const text of texts.values()) {

@@ -68,7 +68,7 @@ async function unwrapped(folder: string, at: string): Promise<Entries & { readon
 
 async function partOf(folder: string, name: string, role: Role): Promise<Part> {
   const { at, folders, files } = await unwrapped(folder, name);
-  // A class may have subfolders for some of its files.
+  // With more files than subfolders, this is probably one class that keeps some of its files in subfolders.
   const hasClasses = folders.length > 1 && files <= folders.length;
   return { role, at: hasClasses ? at : name, hasClasses };
 }

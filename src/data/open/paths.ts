@@ -6,7 +6,7 @@ import { join, relative, sep } from 'node:path';
 export type NamedFile = {
   readonly path: string;
   readonly bytes: number;
-  /** Its path below the named folder, or the given path. */
+  /** The path relative to the named folder; for a file that was named directly, the path as given. */
   readonly name: string;
   /** The folder that was named. */
   readonly folder?: string;

@@ -16,7 +16,7 @@ function closing(line: string, at: number): number {
   return -1;
 }
 
-/** Index of an unclosed opening quote, or −1. `at`: where to start, at a field start or after a closing quote. */
+/** Index of an unclosed quote, or −1. Scans from `at`, which must begin a field or follow a closing quote. */
 export function leftOpen(line: string, delimiter: string, at: number): number {
   for (let from = at; line.includes(QUOTE, from); from += 1) {
     while (isBlank(line[from], delimiter)) from += 1;

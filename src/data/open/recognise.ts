@@ -80,7 +80,7 @@ export function wrappingOf(head: Start, task: ProbeTask): Wrapping | undefined {
   return encoding !== undefined || isOdd(head) ? 'text' : table();
 }
 
-/** Lines scanned for odd quotes: \" escapes, and line breaks inside quoted fields, which headers often have. */
+/** Number of lines scanned for \" escapes and for line breaks inside quotes. Such breaks are common in headers. */
 const LINES = 200;
 
 /** True if quoted fields contain line breaks or \" escapes, which the parsers cannot read. */

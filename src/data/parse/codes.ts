@@ -43,7 +43,7 @@ export type Violation = {
   /** 1-based, in bytes. */
   readonly column: number;
   readonly found: string;
-  /** Number of the offending field, or the previous index. */
+  /** Number of the offending field. Some codes store another number for their message here, such as an index. */
   readonly field: number;
 };
 
@@ -56,7 +56,7 @@ export type Wording = {
   readonly rows?: number;
   readonly columns?: number;
   readonly entries?: number;
-  /** Lines of counts: size of the vocabulary. */
+  /** Size of the vocabulary, for files of word counts. */
   readonly words?: number;
   /** Documents: set if a date is rejected because the column mixes date formats. Names those formats. */
   readonly dates?: string | undefined;

@@ -11,7 +11,7 @@ import { WORD } from './word.ts';
 /** Flag in `notes`: the text contains a script without spaces. */
 export const CUT = 1 << 20;
 
-/** A run of such letters. At most 1000, because the segmenter's time is quadratic in the length. */
+/** Matches up to 1000 letters of a script without spaces. The length is capped, as segmenting takes quadratic time. */
 const RUN =
   /[\p{scx=Hani}\p{scx=Hira}\p{scx=Kana}\p{scx=Thai}\p{scx=Laoo}\p{scx=Khmr}\p{scx=Mymr}]{1,1000}/gu;
 const QUOTE = '"';
@@ -65,7 +65,7 @@ export function joinPhrases(text: string, phrases: string): string {
   return joined + text.slice(from);
 }
 
-/** The line with some of its fields changed. */
+/** Applies `change` to the given fields of a line. */
 function changeFields(
   line: string,
   delimiter: string,
@@ -91,7 +91,7 @@ function changeFields(
   return cells.join(delimiter);
 }
 
-/** True if these UTF-8 bytes may start a letter of `RUN`. After E0 and E1, `next` excludes Indic and Vietnamese. */
+/** True if these two UTF-8 bytes may start a letter of `RUN`. The second byte rules out Indic and Vietnamese. */
 function isLead(lead: number, next: number): boolean {
   if (lead === 0xe0) return next >= 0xb8 && next <= 0xbb;
   if (lead === 0xe1) return (next >= 0x80 && next <= 0x82) || next === 0x9e || next === 0x9f;
@@ -150,7 +150,7 @@ export function withWords(lines: Lines): Lines {
     return changeFields(line, String.fromCharCode(by!), fields, change);
   };
   const words = by === undefined ? change(text) : text.replace(/[^\n]+/g, changeLine);
-  // Kernels look at the byte before a line.
+  // Kernels read the byte before a line, so put a line feed in front of the text.
   const from = textEnd + 16;
   bytes[from - 1 - scratch] = 10;
   const size = bytes.write(words, from - scratch);

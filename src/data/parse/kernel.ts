@@ -20,7 +20,7 @@ export type Progress = { -readonly [Field in keyof ParseResult]: ParseResult[Fie
   profile?: Profile;
 };
 
-/** The whole lines [begin, end) of a task, addresses in the thread's scratch. */
+/** Complete lines for a task to parse. [begin, end) is their address range in the thread's scratch. */
 export type Lines = {
   readonly thread: LoaderThread;
   readonly task: ParseTask;
@@ -115,7 +115,7 @@ function columnOf({ thread: { bytes, scratch }, begin }: Lines, at: number): num
   return at - scratch - Math.max(feed, begin - scratch - 1);
 }
 
-/** The text that a message shows: up to a delimiter, or the end of the line. */
+/** The offending text for an error message: from `at` to the next delimiter or the end of the line. */
 function foundAt({ thread: { bytes, scratch }, task: { rules } }: Lines, at: number): string {
   const [line = ''] = bytes.toString('utf8', at - scratch, at - scratch + 200).split(/\r*\n/, 1);
   if (line === '') return '';

@@ -10,7 +10,7 @@ import { runText } from './text.ts';
 
 const { columnsMax: indexMax, countMax } = limits;
 
-/** The index in each list is the value of the kernel argument `labelling`, `numeric` or `head`. */
+/** Kernels take these options as indices into the lists, in their arguments `labelling`, `numeric` and `head`. */
 const LABELLINGS: readonly Labelling[] = ['class', 'number', 'none'];
 const TARGETS = ['texts', 'numbers', 'number-texts'];
 const HEADS = ['none', 'label', 'terms'];

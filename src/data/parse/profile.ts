@@ -17,7 +17,7 @@ const TEXTS_TOLD = 4;
 const QUOTE = 34;
 /** Minimum number of tasks for a large enough file, to keep all threads busy. */
 const TASKS_MIN = 8;
-/** Beyond that minimum, a task must read this many bytes of text per byte of its result. */
+/** More than `TASKS_MIN` tasks are used only if each reads this many bytes of text per byte of its result. */
 const TEXT_TIMES = 8;
 /** Maximum total size of all results. */
 const ANSWERS_BYTES = 256 * 2 ** 20;

@@ -91,7 +91,7 @@ export type TextFields = {
   readonly forms: number;
   /** The other fields are word counts, one column per word. */
   readonly counts?: true;
-  /** Bits of `lenient` in assembly/parse/text.ts: whether invalid dates and labels count as missing. */
+  /** Flags that make invalid dates or labels count as missing: see assembly/parse/text.ts. */
   readonly lenient: number;
 };
 /** The form of a table's lines. */

@@ -10,7 +10,7 @@ import { outputs, type LoaderThread } from './thread.ts';
 /** Must match assembly/parse/table.ts. */
 const TALLY_BYTES = 96;
 
-/** In the order of the kernel's `gaps`. */
+/** The kernel's `gaps` argument is an index into this list. */
 const GAPS = ['fill', 'drop', 'refuse'];
 
 /** Reads the kernel's tallies for each record of the plan. `lines`: number of lines before the chunk. */
@@ -42,7 +42,7 @@ function roomFor(thread: LoaderThread, rules: TableRules, bytes: number) {
   const { fields, records, stride } = rules;
   const place = outputs(thread);
   const sparse = stride === 0;
-  // Assume one delimiter per column. Shorter rows, which lack trailing cells, overflow into further blocks.
+  // Assume that a row has a delimiter per column. If rows omit trailing cells, the surplus rows go into further blocks.
   const rowsMax = Math.floor(bytes / Math.max(fields, 2)) + 2;
   const entriesMax = sparse ? bytes + 4 * records : 2 ** 31 - 1;
   return {

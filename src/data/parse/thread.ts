@@ -21,7 +21,7 @@ export type LoaderData = {
   readonly claimed: SharedArrayBuffer;
 };
 
-/** For a thread whose run is profiled. */
+/** Measures the thread's kernel calls in a profiled run. */
 type Meter = { readonly kernels: MeterKernels };
 
 type Ground = Pick<LoaderData, 'memory' | 'module' | 'layout'> & { readonly meter?: Meter };
@@ -29,7 +29,7 @@ type Ground = Pick<LoaderData, 'memory' | 'module' | 'layout'> & { readonly mete
 const KiB = 1024;
 const LABELS_AT = 4 * KiB;
 const TEXT_AT = 256 * KiB;
-/** Count, 8192 slots and 4096 entries: the layout of assembly/parse/labels.ts. */
+/** Offset of the label table's 4096 entries. They follow a count and 8192 slots: see assembly/parse/labels.ts. */
 export const LABEL_ENTRIES = 64 + 8192 * 4;
 export const LABEL_ENTRY_BYTES = 16;
 const WINDOW_BYTES = limits.chunkBytes + limits.lineBytesMax + 64 * KiB;

@@ -29,7 +29,7 @@ const betweenItems = [',', ';', '|', '/', ' + ', ' & '];
 const evenMax = 0.6;
 /** Minimum share of repeated items that occur in more than one column. In a table, a value stays in its column. */
 const wanderMin = 0.3;
-/** Minimum share of cells with several items, and of items that also occur in another cell. */
+/** In a column of baskets, at least this share of cells has several items, and this share of items recurs. */
 const sharedMin = 0.5;
 
 const withoutEnd = (cells: readonly string[]) =>

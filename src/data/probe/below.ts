@@ -109,7 +109,7 @@ export function findBelow(
   const all = lines.map((line) => rowOf(line, delimiter));
   const other = findOther(all, names);
   const rows = other < 0 ? all : all.slice(0, other);
-  // A lone text followed by the usual separators may be a real row with missing cells.
+  // `north;;` may be a real row with missing cells. A note must match `NOTE`, or have too few cells for a row.
   const isNote = (row: Row) =>
     columns > 1 && isAlone(row) && (NOTE.test(row.cells[0]!) || row.cells.length < columns - 1);
   const isBelow = (row: Row, i: number) => isNote(row) || sumsUp(rows, i, TOTAL);

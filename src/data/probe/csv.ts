@@ -50,7 +50,7 @@ function equalNames(headings: readonly string[], names: readonly string[]): stri
 /** Maximum fields per row. The parser's scratch must hold a chunk's rows plus one more, at 4 bytes per field. */
 const FIELDS_MAX = 1 << 21;
 
-/** 1.234 may mean 1234 where semicolons separate cells; -999 and 9999 may be codes of missing values. */
+/** Ambiguous numbers: 1.234 may mean 1234 in a semicolon-separated file, and -999 or 9999 may mean "missing". */
 const THOUSANDS = /^[+-]?[1-9]\d{0,2}(\.\d{3})+$/;
 const MISSING_CODE = /^(-9{2,}|9{4,})(\.0+)?$/;
 

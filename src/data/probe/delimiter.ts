@@ -17,7 +17,7 @@ import {
 } from './cells.ts';
 import { countsOf } from '../lists.ts';
 
-/** In the order in which they are preferred. */
+/** Candidate delimiters, in order of preference. */
 export const DELIMITERS = [',', '\t', ';', '|', ' '];
 /** Dummy delimiters for a single-column table: the first that occurs in no line is used. */
 const NOTHING = ['\t', '|', ';', ','];
@@ -106,10 +106,10 @@ function haveNames(rows: readonly string[], delimiter: string): boolean {
 }
 
 export const QUOTED = /^\s*"([^"]|"")*"\s*$/;
-/** 1 234,50 */
+/** Matches a number with spaces as thousands separators: 1 234,50. */
 const GROUPED = /^\s*[+-]?\d{1,3}( \d{3})*([.,]\d+)?\s*$/;
 
-/** True if the lines form a table with this delimiter, so that a single word above them is not their header. */
+/** True if this delimiter splits the lines into several columns. A single word above them is then not their header. */
 function makesTable(lines: readonly string[], delimiter: string): boolean {
   const rows = lines.map((line) => splitCells(line, delimiter));
   const { cells, share } = usualCells(rows);

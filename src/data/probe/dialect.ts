@@ -35,7 +35,7 @@ const COMMENT = /^\s*(#(?!N\/A|NV\b|\p{Lu}+[\d/]*[!?])|%|\/\/|\+(?=--[-+]*\+\s*$
 const split = (lines: readonly HeadLine[], delimiter: string): Split[] =>
   lines.map((line) => ({ line, cells: splitCells(line.text, delimiter) }));
 
-/** Maximum number of title lines above a single-column table, where titles have as many cells as rows. */
+/** Maximum number of title lines above a single-column table. There, the cell count cannot tell a title from a row. */
 const TITLES = 3;
 
 /** True if a line with a comment sign looks like the row `other`: as many cells, and no space after the sign. */
@@ -65,7 +65,7 @@ export function sortLines(all: readonly HeadLine[]) {
   return { lines: rows, said, comments, sign };
 }
 
-/** Counts the lines above a single-column table: a title of several words and an empty line, before the header. */
+/** Counts the title lines of a single-column table. A title has several words, and an empty line follows it. */
 function titlesOfOne(rows: readonly Split[]): number {
   const gaps = rows.flatMap(({ line, cells }, i) => {
     const before = rows[i - 1]?.line.number ?? line.number - 1;

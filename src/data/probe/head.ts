@@ -52,13 +52,16 @@ export const behind = (head: Head, line?: HeadLine) => ({
 export const beginOf = (head: Head, lines: readonly HeadLine[], first: HeadLine | undefined) =>
   first === undefined ? behind(head, lines.at(-1)) : { dataAt: first.at, dataLine: first.number };
 
-/** For a head without a complete line: returns null, to retry with more. @throws ERR_DATA if it is the whole file */
+/**
+ * Handles a head without a complete line. Returns null, so that the probe retries with a longer head.
+ * @throws ERR_DATA if the head is already the whole file
+ */
 export function withoutLines(head: Head): null {
   if (head.whole) throw errorAt(head.path, 1, 1, 'the file has no rows', 'the end of the file');
   return null;
 }
 
-/** At most `most` whole lines of the head that are not blank. */
+/** Returns up to `most` complete lines of the head. Lines that match `skip`, by default blank ones, are left out. */
 export function headLines(head: Head, most: number, skip: RegExp = /^\s*$/): HeadLine[] {
   const lines: HeadLine[] = [];
   let at = 0;

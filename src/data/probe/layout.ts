@@ -36,7 +36,7 @@ const countMin = 16;
 /** Image bytes in hexadecimal. The minimum length excludes checksums. */
 const BYTES = /^(?:0x|\\x)?((?:[\da-f]{2}){65,})$/i;
 
-/** The numbers of a cell: 51 38 38, [0.5, 1, 0.25], or bytes, 332626…; empty for a cell with anything else. */
+/** Splits a cell into numbers: `51 38 38`, `[0.5, 1, 0.25]` or hex bytes (`332626…`). Empty for any other cell. */
 export function numbersIn(cell: string): readonly string[] {
   const bytes = BYTES.exec(cell)?.[1];
   if (bytes !== undefined) return Array.from(Buffer.from(bytes, 'hex'), String);
@@ -108,8 +108,8 @@ function heldColumns(rows: Rows): number {
 }
 
 /**
- * Tells row groups from a column with many gaps. In groups, the values of the next column are distinct within each
- * group, and either ascend or recur in other groups.
+ * True if a column's empty cells continue a group of rows, rather than being missing values. The next column decides:
+ * its values must be distinct within each group, and either ascend or recur in other groups.
  */
 function areGroups(rows: Rows, held: number): boolean {
   const groups: string[][] = [];

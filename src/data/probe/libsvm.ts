@@ -36,7 +36,7 @@ function kindOf(line: HeadLine): 'pairs' | 'alone' | 'other' {
   const words = bare ? [first, ...others] : others;
   if (words.length === 0) return 'alone';
   const pairs = words.filter((word) => PAIR.test(word)).length;
-  // `12:30 5` is a time and a number.
+  // At least half of the words must be pairs. Without a label, more than half: `12:30 5` is a time and a number.
   return 2 * pairs >= words.length + (bare ? 1 : 0) ? 'pairs' : 'other';
 }
 
@@ -53,7 +53,7 @@ function sizesOf(head: Head): HeadLine | undefined {
  */
 export function libsvmEvidence(head: Head): string | null | undefined {
   const lines = wordLines(head, LOOKED_AT).slice(sizesOf(head) === undefined ? 0 : 1);
-  // Lines with 12:30 alone are times, unless other lines have several entries.
+  // 12:30 also looks like index:value. If every line after the first is such a time, the file is not libsvm.
   const isTime = ({ text }: HeadLine) => !PLAIN.test(text) && isMoment(text.trim());
   if (lines.length > 1 && lines.slice(1).every(isTime)) return null;
   const kinds = lines.map(kindOf);

@@ -12,11 +12,11 @@ import { dataError, headLines, behind, type Head, type HeadLine } from './head.t
 const COORDINATE_BYTES = 4;
 const VALUE_BYTES = 2;
 /**
- * The probe rejects a file that is too small by more than this many entries. A smaller shortfall is found during
- * parsing, and reported with its position.
+ * The probe rejects a file whose declared entries exceed what its size can hold by more than this number. A smaller
+ * shortfall is found during parsing, and reported with its position.
  */
 const MISSING_MAX = 1 << 16;
-/** A sparse matrix may declare at most `limits.emptyRowsMax` + this factor × entries rows. */
+/** Limits the rows that a sparse matrix may declare: rows ≤ `limits.emptyRowsMax` + `EMPTY_SHARE` × entries. */
 const EMPTY_SHARE = 16;
 
 const FIELDS = ['real', 'double', 'integer', 'unsigned-integer', 'pattern'];

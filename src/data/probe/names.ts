@@ -205,7 +205,7 @@ export function namesBeside(above: Split, table: readonly Split[], columns: numb
   const [next] = table;
   if (next === undefined || above.line.number + 1 !== next.line.number) return false;
   if (above.cells.length !== columns - 1) return false;
-  // A name has a letter: `kindOf` would take Na (sodium) for a missing cell.
+  // Test for a letter instead of calling `kindOf`, which would take the name Na (sodium) for a missing cell.
   if (!above.cells.every((cell) => /\p{L}/u.test(cell))) return false;
   const counts = table.every(({ cells }, i) => cells[0] === String(i + 1));
   if (columns === 2)

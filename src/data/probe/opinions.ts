@@ -106,7 +106,7 @@ export function marksOf(cells: readonly string[], codes: readonly string[]): rea
     return [...grades, ...unrated];
   const scales = new Map([...written].slice(0, SCALE.length).flatMap(scaleOf));
   const areAll = [...written].every((cell) => scales.has(cell));
-  // 3/5 and 7/10 are not on one scale.
+  // All ratings must have the same maximum: 3/5 and 7/10 are on different scales.
   const ends = [...written].flatMap((cell) => /\d+/.exec(WRITTEN.exec(cell)?.[4] ?? '') ?? []);
   return [...(areAll && new Set(ends).size < 2 ? scales : []), ...unrated];
 }

@@ -39,13 +39,13 @@ function areRatings(rows: Rows, most = timesFrom): boolean {
   return cells.every(isRating) && cells.every((cell) => !(Math.abs(Number(cell)) >= most));
 }
 
-/** Whether users or items have their ids in the first column; undefined if names show that each line is one rating. */
+/** Tells from the header whether the rows are users or items. Undefined if each line is a single rating. */
 function sideOf(names: readonly string[]): 'user' | 'item' | undefined {
   const [users, items, ratings] = (['user', 'item', 'rating'] as const).map(
     (role) => candidates(role, names).best,
   );
   if (names.some(isVisit) && items!.length > 0) return undefined;
-  // A matrix may have items titled "Game" or "Book". With one rating per line, only one column has such a name.
+  // Require exactly one match: in a matrix, several item titles such as "Game" or "Book" may look like column names.
   if (ratings?.length === 1 && (items?.length === 1 || users?.length === 1)) return undefined;
   if (users?.includes(0)) return items?.length === 1 ? undefined : 'user';
   return items?.length === 1 && items[0] === 0 ? 'item' : 'user';

@@ -40,7 +40,7 @@ function isAboveNumbers([first = [], ...rows]: readonly (readonly string[])[]): 
 function dialectOf(lines: readonly HeadLine[], known: Known): Dialect {
   const dialect = readDialect(lines, known);
   if (known.header !== undefined) return dialect;
-  // A title may have as many cells as a table of two columns.
+  // Find the header by its names: above a two-column table, a title may have as many cells as a row.
   const named = lines.findIndex(({ text }) => hasRoles(splitCells(text, dialect.delimiter)));
   if (named > 0 && named <= TITLES) {
     return readDialect(lines.slice(named), { ...known, header: true });

@@ -58,7 +58,7 @@ const groups =
 /** Names of status columns, whose values are not opinions of an item. */
 const states = /^(event|action|type|status|country|currency|premium|paid|returned|online|member)/;
 const codes = 'id|ids|nr|no|num|number|nummer|key|code|uuid|guid|hash|idx|index';
-/** Words for a number in front of a noun, as in Romance languages: N° client, code article. */
+/** Prefixes that mean "number of", as Romance languages name ids: N° client, code article. */
 const numberOf = '(numero|code)(de)?';
 const opinions = [
   'ratings?|scores?|stars?|votes?|grades?|points|likes?|preference|overall|bewertung|wertung|sterne',
@@ -113,7 +113,7 @@ export const isCountName = (name: string): boolean => new RegExp(`^(${counts})$`
 
 export const isVisit = (name: string): boolean => patterns.user.at(-1)!.test(plain(name));
 
-/** Candidate columns for a role: `best` match the most reliable pattern that matches at all, `others` later ones. */
+/** Finds the columns whose names suit a role. `best`: matches of the first pattern that has any. `others`: the rest. */
 export function candidates(role: Role, names: readonly string[]) {
   const found = patterns[role].map((pattern) => where(names, (name) => pattern.test(plain(name))));
   const [best = [], ...others] = found.filter((columns) => columns.length > 0);

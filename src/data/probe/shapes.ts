@@ -24,7 +24,7 @@ export type FileForm = {
 
 export type CsvShape = {
   readonly kind: 'csv';
-  /** A byte; 32 stands for any run of blanks. */
+  /** The delimiter's byte value; 32 stands for any run of blanks. */
   readonly delimiter: number;
   readonly fields: number;
   /** Unique column names (`distinctNames` in csv.ts), '' for an unnamed column; empty without a header. */
@@ -68,7 +68,7 @@ export type MtxShape = {
    */
   readonly unsized?: Pick<MtxShape, 'rows' | 'columns' | 'entries'> &
     Pick<Probe, 'dataAt' | 'dataLine'>;
-  /** Added to rows and columns, as some files number them from 0. */
+  /** Offsets added to the row and column indices, because some files count from 0. */
   readonly shift?: Shift;
 };
 export type Shift = { readonly row: 0 | 1; readonly column: 0 | 1 };
@@ -82,7 +82,7 @@ export type RatingColumns = {
 };
 export type RatingsShape = {
   readonly kind: 'ratings';
-  /** A byte; 32 stands for any run of blanks, 58 for `::`. */
+  /** The delimiter's byte value; 32 stands for any run of blanks, 58 for `::`. */
   readonly delimiter: number;
   /** The byte that starts a comment line; 0 if the file has no comments. */
   readonly comment: number;
@@ -92,7 +92,7 @@ export type RatingsShape = {
   readonly columns: RatingColumns;
   /** Field with the time of a rating; −1: none. */
   readonly time: number;
-  /** Values of the texts in the rating field that are not numbers, or that mean "not rated". */
+  /** Maps special texts of the rating field to values: words such as "like", and codes for "not rated". */
   readonly marks: readonly Mark[];
   /** Warnings about guesses that could be wrong. */
   readonly notes: readonly string[];

@@ -65,7 +65,7 @@ export function refuseUnknown(head: Head): void {
   }
 }
 
-/** Text before the first bar: nothing, or a label, perhaps an importance and a tag. */
+/** Matches the text before the first | in Vowpal Wabbit's format: empty, or a label with optional weight and tag. */
 const WABBIT_LABEL = /^\s*(([+-]?\d[\d.]*(:[\d.]+)*\s+)+'?[^\s|]*)?$/;
 const WABBIT_VALUE = /(^|[\s|])[^\s:|]*[^\s:|\d.][^\s:|]*:[+-]?\.?\d[\d.e+-]*(?=\s|$)/i;
 const WABBIT_NUMBERS = /^\S*( +\d+:[+-]?\.?\d[\d.e+-]*){2,}\s*$/i;
@@ -112,11 +112,11 @@ export function refuseForeign(head: Head): void {
   throw dataError(head, lines[0], 1, rule, quoted(texts[0] ?? ''));
 }
 
-/** The most common number of fields, and how many lines have it; zeros if too few do for a table. */
+/** The most common number of fields, and how many lines have it. Both are 0 if too few lines agree. */
 function evenLines(lines: readonly string[], delimiter: string) {
   const has = (line: string) => delimiter === ' ' || line.includes(delimiter);
   const rows = lines.map((line) => (has(line) ? splitCells(line, delimiter) : [line]));
-  // Lines of code end with a semicolon.
+  // A single trailing semicolon does not make a table row: source code has such lines too.
   const tables = rows.filter((cells) => {
     return cells.length > (delimiter === ';' && cells.at(-1) === '' ? 2 : 1);
   });

@@ -89,7 +89,7 @@ function fetchBytes({ from, to, version }: Fetching, first: number, last = Infin
       const rule = `${from.name}: the file changed while it was read`;
       throw new SystemError('ERR_DATA', `${rule}\nstart again when it is complete`);
     }
-    // An earlier start is fine, since a server without ranges restarts at 0. A later one would leave a gap.
+    // The response may start too early (a server without ranges restarts at 0). Starting too late leaves a gap.
     if (extent.first > at()) {
       throw new Error(`the server sends byte ${extent.first} instead of byte ${at()}`);
     }

@@ -45,8 +45,8 @@ export function visitRows(
 export const directoryBytes = ({ rows, spill }: Samples): number => (spill ? 0 : rows * 16);
 
 /**
- * Reads rows through an in-memory directory, or from their spill file. `grain`: rows per kernel call. Blocks are a
- * multiple of it, so that sums have the same order in memory and from a file.
+ * Reads rows through an in-memory directory, or from their spill file. `grain`: rows per kernel call. Block sizes are
+ * multiples of `grain`, so that sums are added in the same order whether rows come from memory or from a file.
  */
 export function openRowReader(
   tools: Tools,

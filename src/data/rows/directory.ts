@@ -6,7 +6,7 @@ import type { Kernels } from '../../memory/signatures.ts';
 import type { Samples, Storage } from '../dataset.ts';
 import { cutSamples } from './cut.ts';
 
-/** The storage's number in kernels. */
+/** The code by which kernels identify each storage type. */
 export const storageCode: Readonly<Record<Storage, number>> = { u8: 0, f32: 1, csr: 2 };
 
 /** Address of the weights (f64) of this host's rows from `row` on; 0 if the rows are unweighted. */

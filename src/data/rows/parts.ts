@@ -57,8 +57,8 @@ export function* partsOf<Data extends Exclude<Dataset, Corpus>>(
 }
 
 /**
- * Sums the results of `of` over the parts of the data, for evaluations that need memory per row, such as codes. On
- * several hosts, each host's share is a single part.
+ * Calls `of` on each part of the data, and sums the results. This bounds the memory of evaluations that store values
+ * per row, such as codes. On several hosts, each host's share is a single part.
  */
 export async function partSums(
   { host, world }: { readonly host: Tools; readonly world: { readonly size: number } },

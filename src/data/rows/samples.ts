@@ -99,7 +99,7 @@ class Shown implements SampleRow {
     return this.#x;
   }
 
-  /** Passing a list of rows, or a table itself, instead of a row is a common mistake. */
+  /** Catches a common mistake: passing a whole table, or a list of rows, where one row is expected. */
   #check(what: string, list: ArrayLike<number>): void {
     const { columns } = this.#data;
     if (list?.length >= columns) return;

@@ -13,7 +13,7 @@ import type { Tools } from './directory.ts';
 
 /** Minimum windows per pass, and maximum bytes per window, so that a window is a small part of the data. */
 const [windowsLeast, windowBytesMax] = [16, 2 ** 28];
-/** Target number of blocks per window, as far as `blockBytes`, the size of one read, allows. */
+/** Target number of blocks per window. A block is one read, so its size must also stay within `blockBytes`. */
 const blocksOfWindow = 64;
 const blockBytes = { least: 2 ** 12, most: 2 ** 18 } as const;
 type Sizes = Pick<Samples, 'storage' | 'stride' | 'nonzeros' | 'rows' | 'spill'>;
@@ -55,8 +55,8 @@ export function windowOf(
 }
 
 /**
- * Maps a turn of a pass to its action: a step, or the loading of a window, which precedes that window's steps. Steps
- * and windows are numbered from 0.
+ * A pass is a sequence of turns: load a window, run its steps, load the next window, and so on. Returns the step or
+ * the window of turn `turn`. Steps and windows are numbered from 0.
  */
 export function turnOf(
   data: Sizes,

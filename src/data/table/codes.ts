@@ -1,5 +1,5 @@
-// Builds the lookup table of texts that kernels know, including the codes for missing values in any column: 99, -999,
-// "refused". The training options name these codes, and the schema stores them.
+// Builds the table in which kernels look up cell texts. It includes the codes that mean "missing" in any column: 99,
+// -999, "refused". The training options name these codes, and the schema stores them.
 import { SystemError } from '../../base/errors.ts';
 import type { KnownTask } from '../tasks.ts';
 

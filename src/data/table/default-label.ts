@@ -93,14 +93,14 @@ function whyNone(column: ColumnFacts, table: Table): string | undefined {
   const { heading, many, numbers } = column;
   const isRemark = numbers === 0 && isRemarkName(heading);
   if (judgement.kind !== 'out') return isRemark ? 'has remarks' : undefined;
-  // The list of distinct texts is truncated, so they may still repeat, as classes do.
+  // With `many`, only some distinct texts are listed. The column may still hold classes, just very many.
   const mayRepeat = many && present(column) > 2 * CATEGORIES && isPlainName(heading);
   const isAnswer = hasAnswerWord(heading) && !namesRows(heading);
   const isOpen = judgement.why !== 'text' && (mayRepeat || isAnswer);
   return isOpen ? undefined : reasons[judgement.why];
 }
 
-/** Why the last column is an unlikely label, given another column with a name like "price"; else undefined. */
+/** Returns a reason to reject the last column as the label, but only if another column has a name like "price". */
 function whyHardly(last: ColumnFacts, others: readonly ColumnFacts[]): string | undefined {
   if (!others.some(({ heading }) => hasAnswerWord(heading))) return undefined;
   if (hasYears(last)) return 'has years';

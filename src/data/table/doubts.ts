@@ -78,7 +78,7 @@ export function cellDoubts(cells: readonly Tallied[], { like, coded }: SamplesOp
       const remedy = `; --categorical ${reference(feature)} takes the column as texts`;
       return [like === undefined ? missing + remedy : missing];
     }
-    // Coded training data omits its own rare categories, so do not warn about them.
+    // With `coded`, training omits rare categories on purpose, so do not warn about them.
     if (!('categories' in feature) || feature.aside || (like === undefined && coded === true))
       return [];
     const lacks = 'that the training data does not have';

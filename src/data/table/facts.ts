@@ -22,7 +22,7 @@ const counts = {
   rises: 5,
   /** Texts that are neither plain numbers nor missing. */
   others: 6,
-  /** Other texts that parse as a number with a decimal point, with a decimal comma, and with at least one of them. */
+  /** How many `others` parse as numbers: with a decimal point, with a decimal comma, and with either. */
   points: 7,
   commas: 8,
   eithers: 9,
@@ -97,7 +97,7 @@ export type ColumnFacts = Readonly<Record<keyof typeof counts | keyof typeof dou
     /** Distinct texts and their counts. The list is incomplete if `many` or `dated`. */
     readonly texts: Map<string, number>;
     readonly many: boolean;
-    /** Some chunks had only dates as texts, and did not list them. */
+    /** True if `texts` omits some dates: a chunk whose texts are all dates does not list them. */
     readonly dated: boolean;
   };
 

@@ -16,8 +16,8 @@ const DISTINCT = 10;
 type Code = { readonly at: number; readonly text: string; readonly cells: number };
 
 /**
- * If the minimum or maximum is a far outlier, at most half of the integers in the column's range occur. This threshold
- * adds a margin for the error of the distinct count.
+ * A column has no far outlier if more than this share of the integers in its range occur. A far outlier would leave at
+ * least half of the range empty. The threshold is above 0.5 because the distinct count is only an estimate.
  */
 const FILLED = 0.7;
 

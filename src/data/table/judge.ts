@@ -102,7 +102,7 @@ function judgeTexts(column: ColumnFacts): Judged {
 const COUNTED_ROWS = 20;
 /** Numbers between these may be years. */
 const YEARS = [1800, 2100] as const;
-/** Minimum share of +1 steps in a row index from which some rows were removed. */
+/** In a row index with gaps, at least this share of the values must be the previous value plus 1. */
 const STEPS_LEFT = 0.5;
 
 /** True for 0 1 2 … or 1 2 3 … over the whole table. */
@@ -168,7 +168,7 @@ function hasNumberedDates(column: ColumnFacts): boolean {
   const { least, largest } = plainRange(column);
   if (column.numbers < present(column)) return false;
   const ends = [least, largest, column.first, column.last];
-  // Ordinary numbers below 13 have no leading zero.
+  // Require a leading zero, as in 01.2023: an ordinary decimal such as 1.2023 has none.
   if (column.codes > 0 && ends.every(isMonth)) return true;
   if (least >= SERIAL[0] && largest <= SERIAL[1]) return isDateName(column.heading);
   const isWithin = (unit: number) => least >= unit * SECONDS[0] && largest < unit * SECONDS[1];

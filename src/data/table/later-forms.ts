@@ -49,7 +49,7 @@ export function inLaterFile(
 ): FeatureColumn {
   const { kind, part } = feature;
   if (part !== undefined || (kind !== 'number' && kind !== 'date')) return feature;
-  // Require at least 10 rows: in a tiny file, unreadable cells just count as missing, as they do in a large one.
+  // Fewer than 10 rows may all be unreadable by chance. Their cells count as missing, as they would in a large file.
   if (kind === 'number' && column !== undefined && column.rows >= 10 && hasNoNumbers(column)) {
     const { path = file.probe.path, line = file.probe.dataLine, text = '' } = column.odd ?? {};
     throw errorAt(

@@ -3,10 +3,10 @@ import { quoted } from '../parse/codes.ts';
 import type { ColumnFacts } from './facts.ts';
 import type { Schema } from './schema.ts';
 
-/** Entities that have database ids, for one-word names: matches userid, but not paid, valid or fluid. */
+/** Nouns that may precede "id" in a one-word name, so that userid is an id, but paid, valid and fluid are not. */
 const OWNERS =
   /^(account|article|batch|book|branch|building|campaign|card|case|category|channel|city|claim|client|company|contact|contract|country|course|customer|device|doc|document|driver|employee|event|family|film|group|guest|house|household|image|invoice|item|job|listing|loan|location|machine|member|message|movie|object|order|page|parcel|participant|passenger|patient|payment|person|player|policy|post|product|project|property|provider|record|region|request|room|row|sample|school|seller|sensor|session|shop|site|song|station|store|student|subject|supplier|team|test|ticket|track|transaction|trip|tweet|unit|user|vehicle|vendor|video|visit|visitor|zone|kunden|artikel|auftrags|patienten|produkt)id$/;
-/** Words for people, or their accounts, that may have several rows. A number in such a column is their id. */
+/** Words for people and their accounts. A number in such a column is a person's id, which may occur in several rows. */
 const PEOPLE =
   /^(subject|patient|participant|respondent|person|individual|customer|user|employee|student|pupil|member|account|kunde|cliente?|mitarbeiter|konto)$/;
 /** Entities whose "number" is an id, as in "order number". A number of rooms or visits is a count instead. */
@@ -132,7 +132,7 @@ export const isMeasureName = hasWord(MEASURES);
 
 export const isAnswerName = (name: string): boolean => ANSWER.test(name);
 
-/** Ranks a column name as a target, lower being more likely. In ascending order: Price, Max.Price, rooms, year. */
+/** Ranks how much a column name suggests a target; 0 is best. From best to worst: Price, Max.Price, rooms, year. */
 export function answerRank(name: string): number {
   if (isAnswerName(name)) return 0;
   const words = wordsOf(name);

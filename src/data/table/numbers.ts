@@ -17,8 +17,8 @@ import type { Habits, Judged, Judgement } from './judgement.ts';
 const ODD_SHARE = 0.05;
 
 /**
- * A column with < or > holds groups if less than `LEAST_MEASURED` of its cells lack these signs, or if it has at most
- * `GROUPS` distinct values.
+ * Cells such as <=50K and >50K are categories, not measurements, if the share of cells without < or > is below
+ * `LEAST_MEASURED`, or if the column has at most `GROUPS` distinct values.
  */
 const LEAST_MEASURED = 0.1;
 const GROUPS = 6;
@@ -75,7 +75,7 @@ export function leftOutDoubt(column: ColumnFacts, judgement: Judgement | undefin
   return [`${nameOf(column)}: ${rule}: ${remedy}`];
 }
 
-/** Infers the number and date conventions by a vote of the unambiguous columns. `before`: the model's, for a tie. */
+/** Infers number and date conventions by a vote of the unambiguous columns. `before`, from the model, breaks ties. */
 export function habitsOf(
   columns: readonly ColumnFacts[],
   asked: TableOptions,
@@ -118,7 +118,8 @@ function unitOf(column: ColumnFacts, all: number): string | undefined {
   if (unit === '') return undefined;
   const isPrice = isCurrency(column, unit) && !areShortCodes(column);
   if (unitFirst && !isPrice) return undefined;
-  // Next to 12a, 12 is a house number. Next to "3 or more", 2 is a group. But next to 12 m², 12 is an area too.
+  // Bare numbers share the suffix only if it is clearly a unit, as in 12 m². A single letter (12a, a house number)
+  // or several words ("3 or more", a category) count as a unit only if at least half of the cells have them.
   const isClear = /^\S{2,}$/.test(unit) && otherUnits === 0;
   return isClear || 2 * unitEithers >= all ? unit : undefined;
 }
@@ -151,9 +152,12 @@ function decimalIn(column: ColumnFacts, all: number, habits: Habits): ',' | '.' 
 
 type Reading = { readonly form: CellForm; readonly cells: number };
 
-/** Minimum share of unflagged cells in a column of numbers with flags. */
+/** A suffix, such as H in 11.0 H, counts as a flag only if at least this share of the cells are bare numbers. */
 const BARE = 0.1;
-/** Suffixes that may be a unit or a multiplier: 1.75 m. Other multipliers, capitals or a currency mean millions. */
+/**
+ * Suffixes that may be a unit or a multiplier: 1.75 m is metres or millions. They count as multipliers if the column
+ * also has a clear multiplier, such as 2M or $2m.
+ */
 const UNCLEAR = /^[^$]*\d *(m|mm|[Mm][Ii]|b|bi|bin|cr|jt|md|mil|rb|l)\.?$/;
 
 /** How to read numbers with multipliers or flags; undefined if there are none, or all have the same unit. */
@@ -228,7 +232,7 @@ function decimalDoubt(column: ColumnFacts, { decimal }: CellForm): string {
   return `${nameOf(column)}: ${quoted(sample)} is read so that a ${sign === ',' ? 'comma' : 'point'} ${how}; ${remedy}`;
 }
 
-/** True if < and > denote groups, as in <=50K and >50K. Detection limits would come with many ordinary numbers. */
+/** True if < and > mark categories (<=50K, >50K), not detection limits (<0.1), which occur among ordinary numbers. */
 function hasGroups(column: ColumnFacts, cells: number): boolean {
   const { limits, unitEithers, commas, texts, many } = column;
   if (limits === 0) return false;

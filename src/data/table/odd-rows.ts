@@ -75,8 +75,8 @@ const hasName = ({ heading, odd, texts }: ColumnFacts) =>
   heading !== '' && (odd?.text === heading || texts.has(heading));
 
 /**
- * Removes from the column facts the repeated headers of concatenated files. Returns `shows`: a numeric column whose
- * cells include its own heading, by which those lines can be recognised.
+ * Concatenated files repeat their header line. This removes those lines from the column facts. The returned `shows` is
+ * a numeric column that identifies them: on such a line, its cell equals its heading.
  */
 function withoutNames(columns: readonly ColumnFacts[]) {
   const shows = columns.find((column) => column.numbers > 0 && hasName(column));

@@ -49,7 +49,7 @@ const parts = [
   { of: 'month', values: months, days: 150, rows: 60 },
   { of: 'hour', values: hours, days: 0, rows: 120 },
 ] as const;
-/** With this many earlier date columns, only the difference to the last one is added; all pairs would be too many. */
+/** A date is compared with every earlier date column. From this many on, only with the last, to limit the features. */
 const DATES = 4;
 
 const anyForm = { dayFirst: true, decimal: '.' } as const;

@@ -52,7 +52,7 @@ const isPlainFeature = (feature: FeatureColumn): boolean =>
   feature.kind === 'number' &&
   feature.part === undefined &&
   feature.missing === undefined &&
-  // With a decimal comma, 1.234 means 1234.
+  // The plain-number kernel would misread 1.234, which means 1234 in a column with decimal commas.
   feature.form?.decimal !== ',';
 
 /**

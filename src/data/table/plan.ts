@@ -1,4 +1,4 @@
-// Builds a schema from the column types, and from a schema and a file the encoding plan that the kernel follows.
+// Builds the schema from the column types. Also builds the plan by which the kernel encodes a file for a schema.
 import { errorAt } from '../parse/codes.ts';
 import { amountOf } from '../cells/amounts.ts';
 import { readerOf, type Read } from '../cells/read.ts';
@@ -167,7 +167,7 @@ const flags = { recorded: 1, times: 2, minutes: 4, codes: 8, needed: 16, dated: 
 /** Masks of allowed date formats: all except month-first, and all except day-first. */
 const DATES_DAY_FIRST = 895 - 8;
 const DATES_MONTH_FIRST = 895 - 4;
-/** Neither day-first nor month-first, but with a leading two-digit year. */
+/** Mask for dates that start with a two-digit year. It excludes the day-first and month-first formats. */
 const DATES_YEAR_FIRST = 895 - 12 + 1024;
 /** Special `to` values for known texts in numeric columns: the text is the unit, or stands for a number. */
 const UNIT = -3;

@@ -69,7 +69,7 @@ export function reasonOf(column: ColumnFacts, why: Reason): string {
   }
 }
 
-/** `left out: id: few rows share a value (C17); notes: free text (…)`; empty when nothing is. */
+/** Lists the dropped columns, if any: `left out: id: few rows share a value (C17); notes: free text (…)`. */
 export function leftOutText(
   path: string,
   leftOut: readonly LeftOut[],

@@ -3,7 +3,7 @@
 
 export type ColumnPlace = {
   readonly name: string;
-  /** The name as written in the file, if that is a duplicate. */
+  /** The name as written in the file. Set only if several columns share it, so that `name` had to be numbered. */
   readonly heading?: string;
   /** Position in the training file, from 0. */
   readonly at: number;
@@ -45,13 +45,13 @@ export type CellForm = {
   readonly decimal?: ',' | '.';
   /** Unit of the measurements, as in 8.2 kg. */
   readonly unit?: string;
-  /** The numbers are times: 14:30 is 14.5 hours. With 'minutes', 59:30 is mm:ss, as other cells are like 1:02:15. */
+  /** The cells are times. 'hours': 14:30 is 14.5 hours. 'minutes': 59:30 is mm:ss, as the column also has 1:02:15. */
   readonly times?: 'hours' | 'minutes';
   /** Markers for missing cells in this column, in addition to the universal ones. */
   readonly missing?: readonly string[];
   /** The numbers are parsed in TypeScript; they may have a multiplier, a flag or several parts: 1.2M, 11.0 H, 7 1/2. */
   readonly amounts?: true;
-  /** The suffix of negative amounts: S (debit) next to H, or O (west) next to E. */
+  /** The suffix that makes an amount negative: S (debit; H is credit), or O (west; E is east). */
   readonly negative?: string;
   /** The dates are parsed in TypeScript: 2023Q2. */
   readonly written?: true;

@@ -14,7 +14,7 @@ type Range = {
 type AsianPage = {
   readonly name: string;
   readonly ranges: readonly Range[];
-  /** The commonest characters, about 2 of 5 in any text. */
+  /** The most common characters. Together they make up about 40% of a text. */
   readonly common: string;
   readonly rare: number;
 };

@@ -19,7 +19,7 @@ const SURE = 1.5;
 /** Text is UTF-8 with stray bytes if it has at least this many valid characters for each stray byte. */
 const WHOLE = 4;
 
-/** The first words that differ between two readings. */
+/** Finds the first word that the two likeliest encodings decode differently, and returns both versions. */
 function contrast({ words, other }: Judgement): [string, string] {
   const at = words.findIndex((word, i) => word !== other?.words[i]);
   const show = (word = '') => `"${word.slice(0, 30)}"`;

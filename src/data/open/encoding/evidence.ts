@@ -21,7 +21,7 @@ export type Evidence = {
   readonly column: number;
 };
 
-/** The runs of letters that have a byte beyond ASCII. */
+/** Yields each word that contains a non-ASCII byte, with its offset. */
 function* wordsOf(text: string): Generator<readonly [at: number, word: string]> {
   const wide = /[\x80-\xff]/g;
   for (let found = wide.exec(text); found !== null; found = wide.exec(text)) {

@@ -108,7 +108,7 @@ export async function* readEntry({ file, control }: Zip, entry: Entry): AsyncGen
   const head = readWhole(file, at, LOCAL_BYTES);
   const start = at + LOCAL_BYTES + head.readUInt16LE(26) + head.readUInt16LE(28);
   const stored = Readable.from(piecesIn(file, start, start + packed), { objectMode: false });
-  // Errors of the file reach the loop below through the pipeline.
+  // `pipeline` forwards read errors to the loop below.
   const pieces =
     method === STORED
       ? stored

@@ -22,7 +22,7 @@ type Column = {
 
 /** Maximum number of distinct columns. With more, the keys are probably data, as in a dictionary. */
 const COLUMNS_MAX = 100_000;
-/** The last column is ambiguous if a runner-up comes last at least this often, relative to the winner. */
+/** The last column is ambiguous if another column ends at least this fraction as many records. */
 const EXCEPTIONS = 0.1;
 
 export type Columns = {
@@ -33,7 +33,7 @@ export type Columns = {
   row(fill: Fill): Cell[];
 };
 
-/** Drops a column that only holds the nulls of a nested field: `size` next to `size.width`. */
+/** Drops the all-null parent of nested columns: `{size: null}` creates an empty `size` next to `size.width`. */
 function plainOnes(all: readonly Column[]): readonly Column[] {
   if (all.every(({ filled }) => filled)) return all;
   const nested = new Set<string>();
@@ -48,7 +48,7 @@ function plainOnes(all: readonly Column[]): readonly Column[] {
 function arrange(all: readonly Column[]): Columns {
   const columns = plainOnes(all);
   const open = columns.filter(({ records, ends }) => records - ends < EXCEPTIONS * records);
-  // Move the column that most records end with to the end. On a tie, the later column wins.
+  // The column that comes last in most records becomes the last column. On a tie, the later column wins.
   const [last, rival] = (open.length > 0 ? open : columns)
     .toReversed()
     .sort((a, b) => b.ends - a.ends);

@@ -15,7 +15,7 @@ export type Header = {
 
 type Sheet = {
   readonly merges: readonly Merge[];
-  /** First rows of the sheet, and the first and the last column with values. */
+  /** `head`: the first rows of the sheet. `columns`: the first and the last column that have values. */
   readonly head: readonly Row[];
   readonly columns: readonly [number, number];
 };

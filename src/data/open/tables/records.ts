@@ -26,7 +26,7 @@ function refuseRecord(path: string, { text, line }: Found): SystemError {
   return errorAt(path, line, 1, rule, quoted(text.trim()));
 }
 
-/** `text`: the record up to the value that is too deep. */
+/** The error for a value that is nested too deeply. `text`: the record up to that value. */
 function refuseDepth(path: string, { text, line }: Found): SystemError {
   const [last = '', ...above] = text.split('\n').reverse();
   const rule = `values of a record may stand ${limits.nestingMax} levels deep; bring them to its top`;

@@ -13,7 +13,7 @@ export type Merge = {
 export type Book = {
   readonly path: string;
   readonly texts: readonly string[];
-  /** Kind of value that each style shows. */
+  /** For each cell style, how it displays numbers: as a number, date, time or duration. */
   readonly styles: readonly Shown[];
   /** Days count from 1904. */
   readonly mac: boolean;
