@@ -13,7 +13,7 @@ import { hsum64 } from '../simd';
 // @ts-ignore: decorator
 @inline
 function gainOf(directory: usize, row: i32): f64 {
-  // The reciprocal of e^(−x), because exp64 only takes numbers up to 0.
+  // 2^y is computed as 1 / exp(−y ln 2), because exp64 takes no positive argument.
   return 1 / exp64(-0.6931471805599453 * <f64>load<f32>(directory + (<usize>row << 4), 12)) - 1;
 }
 
@@ -46,7 +46,7 @@ function listBest(first: i32, last: i32, top: i32, numbers: usize, stride: usize
   return count;
 }
 
-/** Σ gain · discount over the listed rows. */
+/** The DCG of the listed rows, in their order: Σ gain · discount. */
 function worthOf(count: i32, list: usize, directory: usize): f64 {
   let sum: f64 = 0;
   for (let place = 0; place < count; place++) {

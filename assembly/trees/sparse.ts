@@ -97,8 +97,8 @@ export function sparse_column(
 }
 
 /**
- * Writes the entries of n rows column by column: their rows and their bins. columnStarts (u32, d + 2): where each
- * column begins, and the end of the last one.
+ * Transposes the entries of n rows: writes each entry's row to `rows` and its bin to `bins`, column by column.
+ * `columnStarts` (u32, d + 2) gets the start index of each column, then the end of the last one.
  */
 export function sparse_turn(
   n: i32, starts: usize, entries: usize, d: i32, columnStarts: usize, rows: usize, bins: usize,

@@ -26,7 +26,7 @@ export function scoreOf(K: i32, a: f64, b: f64, sum: f64, L: f64, R: f64): f64 {
   return K > 0 ? a / L + b / R : a * a / L + (sum - a) * (sum - a) / R;
 }
 
-/** Keeps the split after `bin` if it is the best so far. */
+/** Records a candidate split, whose last left bin is `bin`, if its score is the best so far. */
 // @ts-ignore: decorator
 @inline
 export function offer(job: usize, column: i32, score: f64, bin: i32, missingLeft: i32): void {

@@ -22,7 +22,7 @@ import { STORAGE_F32, unpackDense } from '../data';
 /** Returns 1 if a value goes right at a node of a converted model. */
 function goesRight(x: f32, node: usize, flags: i32, words: usize): i32 {
   if (!(flags & CATEGORY)) {
-    // The converted models treat numbers in this range as 0.
+    // ZERO_MISSING: 0 counts as missing. Converted models treat any |x| ≤ 1e-35 as 0.
     return abs<f32>(x) <= 1e-35 ? ~flags & MISSING_LEFT : i32(!(x <= load<f32>(node, 4)));
   }
   const set = words + (<usize>load<i32>(node, 4) << 2);
@@ -115,14 +115,14 @@ function openEntries(count: i32, directory: usize, d: i32, places: usize, to: us
 }
 
 /**
- * Adds the predictions of trees [0, trees) for `count` rows to `scores` (f32: K for each row, then the number of
- * trees). Tree t adds its numbers to score t mod K.
+ * Adds the predictions of trees [0, trees) for `count` rows to `scores`. Each row has K + 1 f32 there: K scores, then
+ * the number of trees that scored the row. Tree t adds its numbers to score t mod K.
  *
  *   starts   i32: the first node of each tree, and the beginning of its words
  *   bags     a bitmap of `bagBytes` per tree: the rows that the tree skips; 0: no row is skipped
  *   row      index of the first row, for `bags`
- *   work     4 count bytes; if rows are not dense f32, (count + 2) (d + 16) · 4 more; for sparse rows also
- *            a bit for each column
+ *   work     scratch of 4 · count bytes. Rows that are not dense f32 need 4 · (count + 2) · (d + 16) bytes more.
+ *            Sparse rows also need a bit for each column.
  */
 export function trees_score(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, trees: i32, starts: usize, nodes: usize,

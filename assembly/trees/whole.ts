@@ -13,8 +13,8 @@ import { field, place } from './job';
 import { sparse_column, sparse_fill, sparse_rest } from './sparse';
 import { CATEGORY, MISSING_LEFT } from './walk';
 
-// The job: the fields that boost_find reads and writes (find.ts), then fields that src/models/trees/boosting/alone.ts
-// fills in this order, i32 unless another type is named.
+// Byte offsets in the job struct. It begins with the fields of boost_find (find.ts). The other fields are filled in
+// this order by src/models/trees/boosting/alone.ts. They are i32 unless another type is named.
 const LEAST: usize = 24;
 const LOW: usize = 32;
 const FOUND_COLUMN: usize = 88;
@@ -67,9 +67,9 @@ const FREE_COUNT: usize = 292;
 const FILLED: usize = 296;
 const NEXT_ROW: usize = 300;
 
-// A growing node has 128 bytes: first and last row, level, the first of its children (0: none), its histogram, and
-// its split, as boost_find has found it. f64: gain, G and H, the left child's G and H, bounds of the node's value, and
-// its priority in the heap.
+// Layout of a node under construction, 128 bytes.
+//   i32   row range, level, first child (0: none), histogram, and the split that boost_find chose
+//   f64   gain, G and H (sums of slopes and curvatures), the left child's G and H, bounds of the value, heap priority
 const NODE_SHIFT: usize = 7;
 const FIRST: usize = 0;
 const LAST: usize = 4;

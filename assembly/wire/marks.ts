@@ -1,8 +1,8 @@
 // Marks: a byte for every row of a table. 0: unchanged; 1: changed; 2: only a rounding error is left to send.
 
 /**
- * Writes first + i to `out` for every i < n whose mark is `wanted`, or is not 0 if `wanted` is 0. `clear` resets
- * these marks to 0. `out` needs room for n numbers. Returns how many were written.
+ * Writes first + i to `out` for every i < n whose mark equals `wanted`. If `wanted` is 0, any nonzero mark matches.
+ * `clear` resets the matching marks to 0. `out` needs room for n numbers. Returns how many were written.
  */
 export function marks_list(
   n: i32, first: i32, wanted: i32, clear: i32, marks: usize, out: usize,
@@ -52,7 +52,7 @@ export function marks_of_rows(count: i32, rowBytes: i32, values: usize, marks: u
   }
 }
 
-/** Lists the rows within [first, last), with their indices in `rows`. Returns how many there are. */
+/** Copies the `rows` within [first, last) to `outRows`, and their positions to `outPicks`. Returns their count. */
 export function rows_within(
   count: i32, first: i32, last: i32, rows: usize, outRows: usize, outPicks: usize,
 ): i32 {

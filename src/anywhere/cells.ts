@@ -56,7 +56,10 @@ export function cellOf(row: Row, name: string, place: string): Cell {
   throw configError(rule, cell);
 }
 
-/** The row's key for each of the model's columns. For a converted model, the other library may have renamed them. */
+/**
+ * Finds the row's key for each of the model's columns. Key and column name can differ for a converted model, since the
+ * library that trained it may have renamed the columns.
+ */
 export function namesIn(row: Row, { features, rewritten }: Schema): readonly string[] {
   const own = features.map(cellName);
   if (!rewritten || own.every((name) => name in row)) return own;

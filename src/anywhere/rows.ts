@@ -106,7 +106,7 @@ export function openRows(schema: Schema, columns: number): (row: Row) => Float32
       const name = names[i]!;
       let cell = cellOf(row, name, 'row');
       if (cell === undefined && !hasCell(row, name)) {
-        // A name may differ in case and spaces, as in files.
+        // Fall back to a key that differs only in case and spaces, as the file readers do.
         const like = Object.keys(row).filter((other) => folded(other) === folded(name));
         if (like.length === 1) cell = cellOf(row, like[0]!, 'row');
         else if (features[i]!.aside !== true) {

@@ -7,7 +7,7 @@ import { isLong, isPair, isTag, plainText, withoutTags, WORD } from '../data/par
 const small = (word: string) =>
   Array.from(word, (sign) => String.fromCodePoint(sign.toLowerCase().codePointAt(0)!)).join('');
 
-/** Splits texts into words by the rules of the model's vocabulary. `cut`: also splits scripts without blanks. */
+/** Splits texts into words by the rules of the model's vocabulary. `cut`: also segments scripts such as Chinese. */
 export function splitterFor(known: readonly string[], cut: boolean | undefined) {
   const hasTags = known.some(isTag);
   return (text: string): readonly string[] => {

@@ -15,7 +15,7 @@ export async function withCallbacks<T>(
   body: (signal: AbortSignal, call: Call) => Promise<T>,
 ): Promise<T> {
   const failed = new AbortController();
-  // Not `addEventListener`: if many fits share one signal, Node would warn of a listener leak.
+  // `AbortSignal.any` avoids `addEventListener`, which makes Node warn of a leak if many fits share one signal.
   const either = signal ? AbortSignal.any([signal, failed.signal]) : failed.signal;
   const errors: unknown[] = [];
   let over = false;
@@ -30,7 +30,7 @@ export async function withCallbacks<T>(
       if (!(answer instanceof Promise)) return;
       answer.catch((error: unknown) => {
         if (!over) fail(error);
-        // The job has ended already, and an unhandled rejection would end the process.
+        // Too late to fail the job, so only warn: an unhandled rejection would end the process.
         else process.emitWarning(error instanceof Error ? error : String(error));
       });
     } catch (error) {

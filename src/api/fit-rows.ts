@@ -17,7 +17,7 @@ import { warnOfUnits } from './units.ts';
 
 export type Learner = Defined<Samples, OptionTable>;
 
-/** @throws ERR_CONFIG if a classifier gets a numeric target, and the model has a `…Regressor` class for that */
+/** @throws ERR_CONFIG if a classifier gets a numeric target, and its `…Regressor` class should be used instead */
 function checkTask({ name, table }: Pick<Learner, 'name' | 'table'>, data: Samples): void {
   if (!('task' in table)) return;
   const words = name.split('-').map((word) => word.charAt(0).toUpperCase() + word.slice(1));

@@ -112,8 +112,9 @@ export function putIn(host: JobHost, { model, facts, tensors }: Contents): Train
 }
 
 /**
- * A lazy putIn, for calls that need few rows of a large model. `lay` copies only these rows. A tensor is copied whole
- * when its `at` is first read. The caller must not release arena memory while it uses the model.
+ * A lazy `putIn`, for calls that need few rows of a large model. `tensor.lay(range)` copies only the rows in the range.
+ * The first read of `tensor.at` copies the whole tensor. The caller must not release arena memory while it uses the
+ * model.
  */
 export function lendTo(host: JobHost, { model, facts, tensors }: Contents): TrainedModel {
   const lent = tensors.map(({ values, ...tensor }): Tensor => {

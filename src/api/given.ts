@@ -34,7 +34,7 @@ export type Given = {
 export type How = RowsOptions & {
   /** An additional check of each row. */
   readonly check?: Table['check'];
-  /** Reads rows as objects a second time, with these options. */
+  /** If set, rows that are objects are parsed a second time with these options. `auto` needs both versions. */
   readonly again?: RowsOptions;
 };
 
@@ -191,7 +191,7 @@ export async function onGiven<T>(
     );
   }
   let text: Promise<TableText> | undefined = prepareRows(given, how);
-  // The error is thrown by the await below, unless the call has ended before.
+  // Prevents an unhandled rejection. The `await text` below still throws the error, if the job gets that far.
   text.catch(() => undefined);
   return onThreads(job, options, undefined, async (_, session) => {
     const placed = await placeText(session, await text!, how);

@@ -60,7 +60,7 @@ function openTargets(directory: string, fitted: Fitted, type: unknown): TargetsM
   return new TargetsModel(fitted, (own) => kindOf(own)!.open(own) as TargetModel);
 }
 
-/** A class whose `fit` returns such models. */
+/** An estimator class whose `fit` returns a `Model`. */
 type FitterOf<Model> = new () => { fit(...data: never): Promise<Model> };
 
 /**

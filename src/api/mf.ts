@@ -90,8 +90,9 @@ export class MfModel {
   }
 
   /**
-   * Row-major f32. `users` (users × rank), `items` (items × rank), `userBias` and `itemBias` predict ratings.
-   * If the ratings are not counts, products of `userChoices` and `itemChoices` rank the items.
+   * A tensor of the model, as row-major f32. Ratings are predicted from `users` (users × rank), `items` (items × rank),
+   * `userBias` and `itemBias`. Unless the ratings are counts, items are ranked by the dot products of `userChoices`
+   * and `itemChoices`.
    */
   tensor(
     name: 'users' | 'items' | 'userBias' | 'itemBias' | 'userChoices' | 'itemChoices',

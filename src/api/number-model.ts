@@ -15,7 +15,7 @@ import { Predictor, withoutInterval } from './predictor.ts';
 import type { AnyRow } from './rows.ts';
 import type { RowChecks } from './strict.ts';
 
-/** Checks of rows, for predictions with their intervals. */
+/** Options of a prediction that also returns its interval. */
 export type WithInterval = RowChecks & { readonly interval: true };
 
 function rangesOf(predictions: Predictions): Ranged[] {
@@ -69,7 +69,7 @@ export class NumberModel {
     return this.#predictor.fitted.facts['lambda'] as number;
   }
 
-  /** Every λ of a lasso or an elastic net that was solved, the largest first. */
+  /** The regularisation path of a lasso or an elastic net: a point for each solved λ, the largest first. */
   get path(): readonly PathPoint[] {
     return this.#predictor.fitted.facts['path'] as readonly PathPoint[];
   }
@@ -124,7 +124,7 @@ export class NumberModel {
     return (await this.#predictor.evaluate(X, y)).metrics;
   }
 
-  /** Evaluates the model on small and large numbers separately, and compares with always predicting the mean. */
+  /** Reports the errors separately for small and large target values, beside a baseline that predicts the mean. */
   async report<R extends AnyRow>(X: Numbers | readonly R[], y?: NumberList): Promise<NumberReport> {
     const { report } = await this.#predictor.evaluate(X, y);
     if (report?.kind === 'numbers') return report;

@@ -72,7 +72,7 @@ export class Predictor<P> {
 
   /**
    * Weights of the columns; empty for models that are not linear. Nearest neighbours and kernel SVMs also have a
-   * tensor `weights`, but with weights of training rows.
+   * tensor named `weights`. It is not returned, since it has a weight per training row, not per column.
    */
   get weights(): Float32Array {
     const { facts } = this.fitted;

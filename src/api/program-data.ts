@@ -1,4 +1,4 @@
-// Copies the data of a user's program into a host's memory: a file, or the types that the library's classes take.
+// Copies the data for a user's program into a host's memory. The data is a file, or any input that `fit` accepts.
 import type { Row } from '../anywhere/cells.ts';
 import { configError } from '../base/errors.ts';
 import { unreadFiles, type Dataset } from '../data/dataset.ts';

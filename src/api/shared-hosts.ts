@@ -86,7 +86,8 @@ export function shareHosts({
   const giveBack = async (host: Host, { ownProgram = false }: Wanted): Promise<void> => {
     if (ownProgram || !host.rest()) return host.close();
     idle.set(host, setTimeout(() => void end(host), idleMs).unref());
-    // Keep several idle hosts, since jobs with different settings may alternate. Close the oldest above 2 × cores.
+    // Keep several idle hosts, since jobs with different settings may alternate. Close the oldest ones when all
+    // together have more than 2 × cores threads.
     let all = 0;
     for (const one of [...idle.keys()].reverse()) {
       all += one.threads;

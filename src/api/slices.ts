@@ -4,7 +4,10 @@ import { unhurried } from '../supervisor/unhurried.ts';
 /** Number of steps between two checks of the elapsed time. */
 const STEPS = 16;
 
-/** Calls `step` with 0 … count − 1, synchronously below index `first`. Returns a promise only if more calls remain. */
+/**
+ * Calls `step` with 0 … count − 1. The calls below index `first` are synchronous, and the rest run in slices. Returns a
+ * promise for the rest, or undefined if all calls were synchronous.
+ */
 export function inSlices(
   count: number,
   first: number,

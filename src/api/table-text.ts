@@ -130,7 +130,8 @@ export async function writeTable(table: Table): Promise<TableText> {
     check?.(row, place);
     const cells = columns.map((name, column) => {
       if (column === at && beside !== undefined) return beside.cells[i];
-      // A nested object is written as separate columns. Its own column exists only because another row has null there.
+      // A nested object goes into columns such as `size.width`, so its cell in `size` stays empty. The column `size`
+      // exists only because another row has `size: null`.
       return isRecord(valueOf(row, name)) ? null : cellOf(row, name, place);
     });
     if (at >= 0) labels.add(cells[at]);

@@ -3,7 +3,10 @@
 import { SystemError } from '../base/errors.ts';
 
 type Turns = {
-  /** Waits for a turn; undefined if it has begun already. @throws ERR_ABORTED when `signal` fires before that */
+  /**
+   * Resolves when the job may start. Returns undefined if it may start at once.
+   * @throws ERR_ABORTED if `signal` fires while the job waits
+   */
   take(threads: number, signal: AbortSignal): Promise<void> | undefined;
   /** Ends a turn that was taken for `threads` threads. */
   end(threads: number): void;

@@ -24,7 +24,10 @@ const shared: Readonly<Record<keyof FitOptions, true>> = {
   onMessage: true,
 };
 
-/** Maps other libraries' option names, in lower case, to ours. The first of ours that the model has is suggested. */
+/**
+ * Maps other libraries' option names, in lower case, to our equivalents. The warning suggests the first equivalent that
+ * the model supports.
+ */
 const elsewhere: Readonly<Record<string, readonly string[]>> = {
   alpha: ['lambda'],
   batchsize: ['batchSize'],

@@ -1,7 +1,7 @@
 // Advice for systems that give a process too little address space. It is shown when shared memory cannot be
 // reserved, and when a thread cannot start.
 
-/** Windows counts reserved memory as used, other systems count only its addresses. */
+/** The advice differs: on Windows reserved memory counts as used, while elsewhere it takes only address space. */
 export const addressSpaceRemedy =
   process.platform === 'win32'
     ? 'close other programs, or let Windows manage the size of its paging file'

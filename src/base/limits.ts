@@ -18,7 +18,7 @@ export const limits = {
   filedStateBytes: 64 * MiB,
   /** Tables of a saved program up to this size are read into memory; rows of larger ones are read when they are used. */
   residentBytes: 64 * MiB,
-  /** Approximate bytes of other hosts' model rows that a host holds at a time, while it updates its own rows. */
+  /** While a host updates its own model rows, it holds about this many bytes of other hosts' rows at a time. */
   nearBytes: 64 * MiB,
   /** Partitions of a data-parallel run. */
   partitionsMax: 1000,
@@ -100,15 +100,15 @@ export const limits = {
   ringBytes: 128 * KiB,
   /** Largest single message in a mailbox. */
   messageBytesMax: 32 * KiB,
-  /** Size of a host's record of a run, which logs its turns at the table lock. Unused pages take no memory. */
+  /** Size of the buffer in which a recorded run logs a host's turns at the table lock. Unused pages take no memory. */
   recordBytes: 64 * MiB,
-  /** Size at which payloads of table rows are cut; a row of a sparse table is never cut. */
+  /** Table rows are sent in payloads of up to this size. A row of a sparse table is never split, even if larger. */
   wireBytes: 1 * MiB,
   /** Largest payload of table rows: one row of a sparse table with all its entries. */
   wireBytesMax: 4 * MiB,
   /** Batch size for saving a model: this many bytes of rows are gathered from all hosts at a time. */
   savedBytes: 4 * MiB,
-  /** Columns of a table with a reducer: its rows are sent whole. */
+  /** Maximum columns of a table with a reducer. A reducer needs whole rows, so a row must fit into one payload. */
   reducedColumnsMax: 65_536,
   /**
    * Held-out evaluation needs at least `triedRowsMin` rows. It runs by default only if the data has at most
@@ -132,7 +132,7 @@ export const limits = {
   classesMax: 4096,
   /** Longest label text. */
   labelBytesMax: 256,
-  /** Most occurrences of a word in a document: every f32 up to it is an exact integer. */
+  /** Maximum count of a word in a document: 2^24, up to which f32 represents every integer exactly. */
   countMax: 16_777_216,
   /** Maximum `document word count` entries of one document, if the corpus is kept on disk. */
   documentEntriesMax: 2_097_152,
@@ -154,7 +154,7 @@ export const limits = {
   hostExitMs: 150,
   /** A SIGTERM or SIGHUP that repeats within this time counts as the same request. */
   signalEchoMs: 1_000,
-  /** Pieces of output, 64 kB each, that may wait for a slow reader. Then the job waits, too. */
+  /** Maximum pieces of output, 64 kB each, queued for a slow reader. The job pauses while the queue is full. */
   outputPiecesMax: 32,
   /** Time from a stop request until the guardian kills the host process. */
   killGraceMs: 1_500,
@@ -166,7 +166,7 @@ export const limits = {
   saveAgainMs: 2_000,
   /** Grace period for computing metrics, after a run that was asked to end has saved its model. */
   lastScoresMs: 10_000,
-  /** Time that a host without threads computes before it handles events. */
+  /** A host without threads yields to the event loop after computing for this long. */
   turnMs: 10,
   /**
    * A job whose files total at most this size runs in the command's own process: starting another would take longer
@@ -187,9 +187,9 @@ export const limits = {
   /** Interval at which the lock on a model's folder is renewed, and the silence after which its owner counts as dead. */
   lockBeatMs: 1_000,
   lockSilenceMs: 5_000,
-  /** Time that `save` waits for another run that saves in the same folder: a save takes seconds, a training longer. */
+  /** Time that `save` waits for a folder that another run has locked. Enough for a save, but not for a training. */
   saveWaitMs: 60_000,
-  /** Limits of `perpetuum status`: ended runs that stay listed, bytes of a run's record, waiting workers in it. */
+  /** Limits of `perpetuum status`: ended runs that stay listed, bytes per run record, and waiting workers listed. */
   endedRunsListed: 20,
   runRecordBytes: 64 * KiB,
   waitsListed: 20,
@@ -227,10 +227,13 @@ export const limits = {
   joinTimeoutMs: 60_000,
   /** Longest single futex wait: the delay until a stop request is noticed. */
   gateWaitMs: 20,
-  /** Steps shorter than `sharedStepNs` run on one worker. Longer ones get a worker for each `workerStepNs`. */
+  /** Steps shorter than `sharedStepNs` run on one worker. Longer steps get one worker per `workerStepNs` of work. */
   sharedStepNs: 3_000_000,
   workerStepNs: 400_000,
-  /** In a run of short steps, extra workers are used only if they save this much: each must start and compile code. */
+  /**
+   * A run of short steps gets extra workers only if they save at least this much time in total, since each worker must
+   * first start and compile its code.
+   */
   workerStartNs: 1_000_000_000,
   /** Spin iterations (about 30 µs in total) before a thread with a core of its own waits on a futex. */
   gateSpins: 20_000,
@@ -262,7 +265,7 @@ export const limits = {
   sessionTickMs: 20,
   /** Time from accepting a connection until the other end has authenticated. */
   handshakeMs: 5_000,
-  /** Connections that have not authenticated yet; one more replaces the oldest. */
+  /** Maximum connections that have not authenticated yet. At the limit, a new connection evicts the oldest. */
   handshakesMax: 64,
   /** Time that a host's mailbox has to shut down when the host leaves a run. Then it is terminated. */
   leaveMs: 6_000,
@@ -273,15 +276,15 @@ export const limits = {
   /** Time limit for measuring the machine, which takes a quarter of a second unless it is very busy. */
   machineLimitsMs: 20_000,
   /**
-   * First sampling interval of a profiled thread; it doubles whenever the profile has too many runs of stacks. A
-   * sample takes about 35 µs of processor time.
+   * Initial sampling interval of a profiled thread. It doubles whenever the profile grows too long (`profileRunsMax`).
+   * A sample takes about 35 µs of processor time.
    */
   profileEveryUs: 5_000,
-  /** Time after which a thread that has never waited is sampled. */
+  /** Sampling of a thread starts when the thread first waits, or after this time at the latest. */
   profileDelayMs: 150,
   /**
-   * Working time after which a thread is sampled, since starting the profiler takes about 40 ms. The first worker is
-   * sampled at once: it is representative of the others.
+   * A thread is sampled only after it has worked this long, since starting the profiler takes about 40 ms. The first
+   * worker is sampled at once: it is representative of the others.
    */
   profileWorthMs: 3_000,
   /** Initial interval at which samples are collected and the profiler restarts. A restart takes about 50 ms. */

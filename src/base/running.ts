@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { attempt } from './attempt.ts';
 
 /**
- * The fields of /proc/PID/stat from the third on; undefined except on Linux. The second field is skipped by its last
- * parenthesis, since it is the program's name and may contain anything.
+ * The fields of /proc/PID/stat from the third on; undefined except on Linux. The second field is the program's name in
+ * parentheses. It may contain any character, so parsing starts after the last ")".
  */
 export const statOf = (pid: number): readonly string[] | undefined =>
   attempt(() => {

@@ -6,7 +6,7 @@ export type StopSignal = keyof typeof stopSignals;
 export const warningSignals = ['SIGUSR1', 'SIGUSR2'] as const;
 export type WarningSignal = (typeof warningSignals)[number];
 
-/** Requests that end a training after its pass, and the exit code of such a run. */
+/** Exit codes of a training that a signal or the deadline ends early, after its current pass. */
 export const earlyEnds = { SIGHUP: 129, SIGTERM: 143, deadline: 124 } as const;
 export type EarlyEnd = keyof typeof earlyEnds;
 

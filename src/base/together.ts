@@ -52,7 +52,7 @@ export async function toldByFirst<T>(world: World, compute: () => Promise<T>): P
     await tell(marked(marks.fault, encoder.encode(JSON.stringify(toFault(error)))));
     throw error;
   });
-  // The result counts even if the other hosts cannot be told, as when the run was stopped for a lost host.
+  // Return the result even if the broadcast fails, for example because a lost host has stopped the run.
   const told = tell(marked(marks.value, encoder.encode(JSON.stringify(value))));
   await told.catch(() => undefined);
   return value;

@@ -4,8 +4,9 @@ import { SystemError } from './errors.ts';
 import { rangeOf, type Range } from './ranges.ts';
 
 /**
- * `only`: rank of the only host that needs the bytes; the others get `others` instead. `from`: rank of the only host
- * whose bytes are needed. The loss of any other host is then ignored.
+ * Restricts an `allGather` to one receiver or one sender.
+ * `only`: rank of the only host that needs the bytes. All other hosts are sent the bytes in `others` instead.
+ * `from`: rank of the only host whose bytes are needed. The loss of any other host is then ignored.
  */
 export type Receivers = {
   readonly only?: number;

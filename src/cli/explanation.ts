@@ -46,7 +46,7 @@ function effectsText(explanation: Explanation, { width, all }: Layout): string {
   const what = unit === 'log odds' ? `the odds of ${printable(subject)}` : subjectText(explanation);
   const shown = all ? columns : columns.filter(({ minor }) => minor !== true);
   if (shown.length === 0) return `${wrapped(`No column changes ${what} much.`, width)}\n`;
-  /** Narrow terminals have no room for coefficients, and importance needs labelled rows. */
+  /** Optional cells: the coefficient in a wide terminal or with `all`, and the importance if rows have labels. */
   const lastCells = (coefficient: string, importance: string) => [
     ...(all || width >= 80 ? [coefficient] : []),
     ...(metric === undefined ? [] : [importance]),

@@ -75,7 +75,7 @@ function tableOf(columns: readonly InspectedColumn[], width: number): string {
     return `${(start + text).trimEnd()}\n`;
   };
   const rows = columns.map((column, i) => {
-    // Missing cells do not matter in a column that is left out, and its reason may need the room.
+    // A column that is left out shows no count of missing cells, which leaves room for the reason why it is left out.
     const missing = column.role === 'out' || column.missing === 0 ? '' : countText(column.missing);
     const value = cut(values[i] ?? '', missing === '' ? room : most);
     return line([names[i] ?? '', readAs(column), value], missing);

@@ -8,7 +8,7 @@ import { areSmall } from '../base/small-files.ts';
 import { threadlessBytes } from '../jobs/small.ts';
 import { forkAhead, forkHost } from '../launcher/fork-host.ts';
 
-// Before anything else, because a batch system's warning signal would open Node's debugger, or end the process.
+// Ignore the warning signals of batch systems first of all: unhandled, they open Node's debugger or end the process.
 // Long commands handle these signals (src/launcher/terminal.ts).
 for (const name of warningSignals) process.on(name, () => undefined);
 

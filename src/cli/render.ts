@@ -104,7 +104,7 @@ export class Renderer {
   /** The line has changes that were not shown. */
   #fresh = false;
   #drawnAtMs = -Infinity;
-  /** Replaces the progress line. */
+  /** If set, this block is shown instead of the progress line. */
   #block: Block | undefined;
   readonly #standing = new Standing();
 

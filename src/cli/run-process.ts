@@ -4,12 +4,12 @@ import { catalogue as models } from '../models/catalogue.ts';
 import { runCommandLine } from './command-line.ts';
 import { endProcess, quietStreams } from './streams.ts';
 
-/** Delay of `closeDebugger`'s check. node:inspector takes some milliseconds to load, and short commands skip that. */
+/** `closeDebugger` waits this long, so that short commands never load node:inspector, which takes milliseconds. */
 const afterMs = 1000;
 
 /**
- * Closes Node's debugger, unless the process was started with --inspect: a SIGUSR1 during the start of a process,
- * before any of our code runs, opens it by accident.
+ * Closes Node's debugger, unless the process was started with --inspect. The debugger opens by accident if SIGUSR1
+ * arrives during startup, before any of our code runs.
  */
 function closeDebugger({ NODE_OPTIONS = '' }: NodeJS.ProcessEnv): void {
   if ([NODE_OPTIONS, ...process.execArgv].some((flag) => flag.includes('--inspect'))) return;

@@ -17,7 +17,7 @@ export class Standing {
     return `${start}${lines.join(`${toEndOfLine}\n`)}${toEndOfScreen}${up}\r`;
   }
 
-  /** Writes text, and `lines` below it. Text without a final newline may continue, so no lines are drawn after it. */
+  /** Writes `text`, then draws `lines` below it. Skips `lines` if `text` ends in mid-line, since more may follow. */
   above(text: string, lines: readonly string[]): string {
     const over = this.#rows > 0 ? `\r${toEndOfScreen}${text}` : text;
     const ends = text.endsWith('\n');

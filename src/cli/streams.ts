@@ -44,7 +44,7 @@ export function quietStreams(): Streams {
   const failed = (error: NodeJS.ErrnoException) => {
     if (!readerLeft.has(error.code ?? '')) lost ??= error;
   };
-  // The guardian has its own listener; without any, EPIPE would end the process with a stack.
+  // Without an error listener, EPIPE would crash the process with a stack trace. The guardian adds its own, too.
   stdout.on('error', failed);
   stderr.on('error', () => undefined);
   if (isFile(stdout.fd)) {

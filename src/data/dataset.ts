@@ -29,7 +29,7 @@ export type LabelChoice = {
   readonly at: number;
   /** No option named the column. */
   readonly isGuessed: boolean;
-  /** Set if later columns were skipped because they cannot be labels. */
+  /** Set if the label is not the last column, because the columns after it cannot be labels. */
   readonly notLast?: true;
   readonly labels: 'class' | 'number';
   /** Set if the labels are times or durations, converted to hours. */
@@ -52,7 +52,10 @@ export type Target = Omit<LabelChoice, 'isGuessed'> & {
 export type SampleBlock = {
   readonly rows: number;
   readonly nonzeros: number;
-  /** rows × i32: index into `classes`; −1: a label that the training data lacks. rows × f32 if `labels` are numbers. */
+  /**
+   * The label of each row. Regression has f32 values. Classification has i32 indices into `classes`, with −1 for a
+   * label that the training data lacks.
+   */
   readonly target: number;
   readonly x: number;
   readonly rowStart: number;
@@ -112,7 +115,7 @@ export type SampleFile = DataFile & {
 /** Samples with a label each. */
 export type Samples = {
   readonly kind: 'samples';
-  /** 'class' when absent; 'number' for regression: f32 targets and no classes. With 'none' all are −1. */
+  /** Default 'class'. With 'number' (regression), targets are f32 and `classes` is empty. With 'none', they are −1. */
   readonly labels?: Labelling;
   readonly storage: Storage;
   /** Rows of the whole data set. */
@@ -127,7 +130,7 @@ export type Samples = {
   readonly nonzeros: number;
   /** Stored u8 values are multiplied by this: 1/255 for idx pixels, else 1. */
   readonly scale: number;
-  /** Column number of the file's first column: 0 or 1 (libsvm, Matrix Market). */
+  /** Whether the file numbers its columns from 0 or from 1 (libsvm, Matrix Market). */
   readonly base: number;
   /** Label texts in class order: by value if all are numbers, else by text. */
   readonly classes: readonly string[];
@@ -141,7 +144,7 @@ export type Samples = {
   readonly schema?: Schema;
   /** For a training set: the predicted column, and the reason for its choice. */
   readonly label?: LabelChoice;
-  /** Several predicted columns, in place of a label: `labels` is 'none' then. A later file may lack some. */
+  /** Set if several columns are predicted; `labels` is then 'none'. A file to test or predict may lack some of them. */
   readonly targets?: readonly Target[];
   /** The file has no label column: every target is −1, or NaN. */
   readonly unlabelled?: true;
@@ -172,8 +175,8 @@ export type Samples = {
   readonly offsets?: number;
   readonly blocks: readonly SampleBlock[];
   /**
-   * The file, if the data is not in memory: `x`, `index` and `value` of the blocks are positions in it
-   * (spill/places.ts), and rows/blocks.ts reads them.
+   * The spill file, if the data is not in memory. The blocks' `x`, `index` and `value` are then positions in this file
+   * (spill/places.ts). rows/blocks.ts reads the rows.
    */
   readonly spill?: SampleFile;
   /** Files that a program reads itself: there are no blocks then. */
@@ -309,7 +312,7 @@ export type Corpus = {
   readonly sets?: true;
   readonly blocks: readonly CorpusBlock[];
   /**
-   * The file, if the documents are not in memory: `index` and `count` of the blocks are positions in it
+   * The spill file, if the documents are not in memory. The blocks' `index` and `count` are then positions in this file
    * (spill/places.ts), and `names` is empty.
    */
   readonly spill?: DataFile;

@@ -257,7 +257,7 @@ async function inspectSamples(session: Session, path: string, options: SamplesOp
   return { rows, facts, doubts: samples.warnings };
 }
 
-/** Reads a file like samples. @throws ERR_DATA, ERR_CONFIG as loading does. */
+/** Reports how `loadSamples` would read a file. @throws ERR_DATA, ERR_CONFIG as loading does. */
 export function inspectFile(
   path: string,
   options: SamplesOptions,

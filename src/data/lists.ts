@@ -1,4 +1,5 @@
-// Sums, extremes and groups of short lists, such as the answers of tasks, and lists of numbers for kernels.
+// Helpers for short lists, such as task results: sums, extremes and grouping. Also copies integer lists into the arena
+// for kernels.
 import type { Arena } from '../memory/arena.ts';
 
 type Of<T> = (item: T) => number;

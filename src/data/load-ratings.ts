@@ -1,5 +1,5 @@
 // Ratings from files: triples `user item rating`, or a Matrix Market coordinate matrix. Every host reads all ratings:
-// the number of ratings of each user and item decides which ones a host needs.
+// a host can tell which ratings it needs only after counting the ratings of each user and item.
 import type { RatingNames, Ratings } from './dataset.ts';
 import { leastOf, mostOf, sumOf } from './lists.ts';
 import { probeFiles, requireFormat, requireRows } from './load/files.ts';

@@ -67,7 +67,7 @@ async function arraysIn(
   return isVector(await files.fetched(labels, HEAD_BYTES)) ? 'all' : 'images';
 }
 
-/** The images that a table names; undefined for other data. Only rank 0 reads the table; other ranks get []. */
+/** Image files listed in a table; undefined for other data. Only rank 0 reads the table; other ranks get []. */
 export async function imagesNamed(
   { world, talk, given, tell }: Session,
   paths: readonly string[],
@@ -82,7 +82,7 @@ export async function imagesNamed(
   return found ? (own ?? []) : undefined;
 }
 
-/** Adds an implicit --text for a folder of texts or a file of labelled texts: no option names their text column. */
+/** Adds a default --text for a folder of texts or a file of labelled texts, so that users need not name the column. */
 export function withTexts(options: SamplesOptions, { isTexts }: Probe): SamplesOptions {
   const { like, table } = options;
   return isTexts === true && like === undefined

@@ -1,6 +1,6 @@
-// The pool of loader threads: one-shot parallel tasks (parse a chunk, renumber blocks), so piscina fits. Threads
+// The pool of loader threads. It uses piscina, since its tasks are one-shot (parse a chunk, renumber blocks). Threads
 // share the host's memory; a task and its answer are small plain data. If a host's own workers are enough,
-// helper-pool.ts replaces it, and no further thread has to start.
+// helper-pool.ts replaces this pool, and no further thread has to start.
 import { Piscina } from 'piscina';
 import { assert } from '../base/assert.ts';
 import { limits } from '../base/limits.ts';

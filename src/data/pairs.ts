@@ -22,14 +22,14 @@ const firstBytes = 4;
 /** Bytes of accumulators per rating: one f64 for 'sum', two for 'mean' and 'latest'. */
 const sumBytes = (way: Way | undefined) => (way === undefined ? 0 : way === 'sum' ? 8 : 16);
 /**
- * Most ratings that are handled at once: a quarter of them, but at least 2^24. More would take memory and save no
- * time; with fewer, all blocks would be read more often.
+ * Maximum ratings per batch: a quarter of all ratings, but at least 2^24. Larger batches would take memory and save no
+ * time. Smaller ones would be slower, since every batch reads all blocks.
  */
 const atOnce = (count: number) => Math.max(1 << 24, count / 4);
 /** Most bytes that the arrays for `count` ratings take. */
 export const pairsBytes = (count: number): number =>
   Math.min(count, atOnce(count)) * (firstBytes + sumBytes('mean'));
-/** Threshold for "greater than 0". */
+/** Smallest sum that counts as positive. If purchases have returns, pairs with a smaller sum are dropped. */
 const leastCount = 1e-30;
 /** Users that one call of a kernel handles. */
 const callUsers = 4096;
@@ -55,7 +55,7 @@ export type Pairs = {
 
 /** The outcome of merging. */
 export type Paired = {
-  /** Counts of users and items that have ratings. Integer ids also get rows for the unused numbers between them. */
+  /** Counts of users and items that have ratings. The model may have more rows, since gaps in integer ids get rows. */
   readonly seen: Pick<Ratings, 'users' | 'items'>;
   /** Absent where each pair had one rating. */
   readonly merged?: Merged;
@@ -153,7 +153,10 @@ export function mergePairs(
   return { seen, merged: { blocks, ...values, repeated, returned: all - repeated - count } };
 }
 
-/** Cuts the users into ranges of at most `most` ratings, or of one user. `starts`: index of a user's first rating. */
+/**
+ * Splits the users into ranges with at most `most` ratings each. A user with more ratings is alone in a range.
+ * `starts`: index of each user's first rating.
+ */
 function rangesOf(starts: Uint32Array, most: number): (Range & { readonly base: number })[] {
   const users = starts.length - 1;
   const ranges = [];

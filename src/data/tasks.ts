@@ -85,7 +85,7 @@ export const controlCell = {
   /** 1: a value that does not fit u8 was seen, so dense blocks are f32 from now on. */
   wide: 1,
 } as const;
-/** Index into a BigInt64Array over the same words: bytes of the files that have been read. */
+/** Index of the counter of bytes read, in a BigInt64Array view of the control block. */
 export const PROGRESS_CELL = 1;
 export const CONTROL_BYTES = 16;
 
@@ -140,7 +140,7 @@ export type Wrapping =
   | 'json'
   | 'arff'
   | 'npy'
-  /** A table whose lines are not one sample or one rating each. */
+  /** A table that must be reshaped to have one sample or one rating per line. */
   | 'layout'
   /** Lines of text that begin with their labels, as in fastText: __label__x. */
   | 'labelled';
@@ -148,7 +148,7 @@ export type Wrapping =
 /** Instructions for opening a file before a parser reads it. */
 export type Wrapped = {
   readonly wrapping: Wrapping;
-  /** CSV whose quoted fields have line breaks: the byte between fields. */
+  /** The delimiter byte. Set for CSV with line breaks inside quoted fields. */
   readonly delimiter?: number;
   /** For the wrapping `layout`: the probe task, which lets the opener detect the layout again. */
   readonly probed?: ProbeTask;
@@ -279,7 +279,7 @@ export type ChunkProfile = {
   readonly odds: Map<number, { readonly line: number; readonly text: string }>;
 };
 
-/** Cells that a record of the plan could not read: their number, and the first one. */
+/** The count of unparsable cells for one record of the parse plan (table/plan.ts), and the first such cell. */
 export type UnreadCells = {
   readonly record: number;
   readonly cells: number;
@@ -324,7 +324,7 @@ export type ParseResult = {
   readonly dropped: number;
   /** Rows of a table that are left out for missing cells. */
   readonly broken: number;
-  /** Number of rows that mirror an entry of the file. */
+  /** Number of rows added as mirror images of the file's entries, for a symmetric matrix. */
   readonly mirrored: number;
   /** Bit flags, defined by the kernel, for the kinds of cells that were not read literally. */
   readonly notes: number;
@@ -381,8 +381,8 @@ export type LexiconTask = {
   /** True if the names of HTML tags are skipped. */
   readonly tags: boolean;
   /**
-   * Stop words, which are left out, and words to keep; a word a line. If there are words to keep, all other words are
-   * unknown.
+   * Two lists with one word per line. Words in `stop` are left out. If `keep` is not empty, any word outside it counts
+   * as unknown.
    */
   readonly stop: string;
   readonly keep: string;
@@ -435,7 +435,7 @@ export type StepsTask = {
 /** Merges repeated ratings of the same user and item into one. */
 export type PairsTask = Pairs & { readonly kind: 'pairs'; readonly control: SharedArrayBuffer };
 
-/** Cuts counted rows into blocks and turns the counts into cursors. */
+/** Splits sparse rows into blocks by their entry counts, and replaces each row's count by its write cursor. */
 export type RowsTask = {
   readonly kind: 'rows';
   readonly counts: number;

@@ -3,7 +3,7 @@ import { SystemError } from '../base/errors.ts';
 
 export type TensorValues = Float32Array | Int32Array | Uint8Array;
 
-/** Values with a shape; texts are bytes. `values` may be a view of shared memory. */
+/** A tensor with its name. Text is stored as a tensor of bytes. `values` may be a view of shared memory. */
 export type NamedTensor = {
   readonly name: string;
   readonly shape: readonly number[];

@@ -1,4 +1,4 @@
-// Predictions for the rows of a table, and what decided each of them.
+// Predictions for the rows of a table, and the cells that influenced each prediction most.
 import { aboveTotals } from '../../data/probe/below.ts';
 import { attempt } from '../../base/attempt.ts';
 import { dayText } from '../../base/day-text.ts';
@@ -186,7 +186,10 @@ export function reasonsOf(asked: Asked, row: Row, columns: readonly string[]): r
   return sorted.slice(0, reasonsShown).filter((own) => size(own) >= leastShare * most);
 }
 
-/** Headers of the prediction and probability columns. The first gets a suffix if the table has the label column. */
+/**
+ * Headers of the prediction and probability columns. The prediction column is named `label`, with " (predicted)"
+ * appended if the table already has a column of that name.
+ */
 export function answerNames(
   { names }: Table,
   { model, wanted }: Asked,

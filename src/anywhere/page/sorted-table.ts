@@ -30,7 +30,7 @@ function sorted(values: NonNullable<Column['values']>, direction: Direction): re
   });
 }
 
-/** The first column names the rows. `by`: the column that the rows are sorted by at first. */
+/** Builds a sortable table whose first column holds the row headers. `by`: the initial sort column. */
 export function sortedTable(
   columns: readonly Column[],
   {

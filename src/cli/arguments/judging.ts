@@ -86,8 +86,8 @@ function askedOf({ test, crossValidate: folds, cost }: Judging): TrainJob['heldB
 }
 
 /**
- * Chooses the rows that a model is evaluated on. By default a part of the training data is held out, except with --json
- * or --quiet. With --group or --time, it is held out even then.
+ * Chooses the rows that a model is evaluated on. By default a part of the training data is held out. --json and --quiet
+ * turn that default off, unless --group or --time is given.
  */
 export function judgingOf(
   options: Judging,
@@ -103,7 +103,7 @@ export function judgingOf(
   const isTried = isTold && test.length === 0 && given['record'] === undefined;
   const heldBack = askedOf(options) ?? (isTried ? { asked: false } : undefined);
   return {
-    // --test may also be a share of the rows.
+    // Keep only file names: a value such as --test 20% asks for held-out rows instead.
     test: test.filter((word) => percentIn(word) === undefined),
     ...partOf('apart', { group, time }),
     ...(heldBack && { heldBack }),

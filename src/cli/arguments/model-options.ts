@@ -51,7 +51,7 @@ export function givenOptions(
   return options;
 }
 
-/** True if --standardize is turned on by default. --lambda prevents that, since it refers to the unscaled columns. */
+/** True if --standardize should default to on. Not with --lambda, whose value is meant for unscaled columns. */
 export function areAlike(
   { options }: { readonly options: readonly OptionSpec[] },
   given: Given,

@@ -8,7 +8,10 @@ export type CommandOption = Omit<OptionSpec, 'type'> & {
   /** May be given several times; its value is a list. */
   readonly repeatable?: true;
   readonly short?: string;
-  /** The value if no argument is given. A numeric option takes a following integer; a text option needs `=VALUE`. */
+  /**
+   * The value of the option if it is typed without one. A numeric option still takes the next argument if that is an
+   * integer. A text option takes a value only as `--name=VALUE`.
+   */
   readonly alone?: number | string;
 };
 

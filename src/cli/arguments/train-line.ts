@@ -6,8 +6,8 @@ import type { TrainingRequest } from './request.ts';
 import { firstPositional, readArguments, usage, type Grammar } from './values.ts';
 
 /**
- * Splits the arguments at `--`; `rest` is the command after it. PowerShell removes the dashes for commands that npm
- * installed: then the training begins with the first positional argument. @throws ERR_CONFIG
+ * Splits the arguments at `--`; `rest` is the command after it. Without `--`, `rest` begins at the first
+ * positional argument, because PowerShell strips `--` when it runs a command that npm installed. @throws ERR_CONFIG
  */
 function split(args: readonly string[], grammar: Grammar) {
   const dashes = args.indexOf('--');

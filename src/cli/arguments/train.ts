@@ -162,8 +162,8 @@ function modelPart({ name, model, given }: Asked, set: readonly string[]) {
 const ofSteps = { ...ending, ...ofReads, partitions: true, ...watchOptions, log: true };
 
 /**
- * True for a built-in model with default options. Benchmarks show how much data such a training needs before threads
- * pay off, so --threads is only an upper limit.
+ * True for a built-in model with default options. Such a training treats --threads as an upper limit, since benchmarks
+ * have measured how much data it needs before threads pay off.
  */
 function isUsual({ name, model, given }: Asked): boolean {
   if (isProgramPath(name)) return false;

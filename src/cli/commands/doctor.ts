@@ -136,7 +136,10 @@ function checkSharedMemory(): Check {
 
 const hugePagesPath = '/sys/kernel/mm/transparent_hugepage/enabled';
 
-/** `always [madvise] never` → advice. WebAssembly memory gets huge pages only with `always`. */
+/**
+ * Checks Linux's setting of huge pages, such as `always [madvise] never`, where brackets mark the active mode.
+ * WebAssembly memory gets huge pages only with `always`.
+ */
 export function checkHugePages(setting: string | undefined): Check {
   const what = 'huge pages';
   const chosen = /\[(\w+)\]/.exec(setting ?? '')?.[1];

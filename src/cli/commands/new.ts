@@ -87,7 +87,7 @@ function writeFiles(folder: string, templates: readonly string[], { typescript }
   mkdirSync(folder, { recursive: true });
   const readme = templates.map((template) => readFileSync(join(template, 'README.md'), 'utf8'));
   for (const template of templates) cpSync(template, folder, { recursive: true });
-  // npm would treat a .gitignore in a package as a list of files to leave out.
+  // The template has this file without its dot: npm would apply a real .gitignore when it packs the package.
   renameSync(join(folder, 'gitignore'), join(folder, '.gitignore'));
   writeFileSync(join(folder, 'README.md'), readme.join(''));
   const about = JSON.stringify(projectPackage(folder, templates), null, 2);

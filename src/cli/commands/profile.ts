@@ -28,7 +28,7 @@ async function untilSaved(paths: readonly string[], before: number): Promise<voi
   while (changedMs(paths) <= before) await wait(lookEveryMs);
 }
 
-/** `hinge: 2.4 × as fast as before, 3.1 × as at first`. */
+/** Formats each kernel's speed-up over the previous version and over the first version. */
 function changeText(now: Profiled, last: Profiled, first: ReadonlyMap<string, number>): string {
   const lines = [...now.ns].flatMap(([name, ns]) => {
     const [before, start] = [last.ns.get(name), first.get(name)];

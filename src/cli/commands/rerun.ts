@@ -62,7 +62,7 @@ function requestOf(
     deadlineMs,
     view,
     watch,
-    // Left empty: if an external launcher started the first run, it sets rank and size again.
+    // Rank and size are not copied from the first run: an external launcher sets them again.
     join: joinOptions,
   };
   if (launch === undefined) return train;

@@ -41,7 +41,7 @@ function detailText(detail: TopicDetail, ofColumns = false): string {
 const round = (score: number) => Number(score.toPrecision(3));
 
 export function listingText(listing: TopicsListing): string {
-  // A table, or the selected topic.
+  // Print the table of all topics if there is one, else the details of the selected topic.
   return listing.rows.length > 0
     ? topicsText(listing).slice(1)
     : listing.details.map((detail) => detailText(detail, listing.ofColumns)).join('\n');

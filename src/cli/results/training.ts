@@ -317,7 +317,7 @@ function triedText(tried: TrainDone['tried']): string {
 
 const pathRows = 20;
 
-/** Every λ, or some of a long path; a star marks the chosen one. */
+/** A table of the λ values on the regularisation path, thinned out if it is long. A star marks the chosen λ. */
 function pathText(path: TrainDone['path']): string {
   if (path === undefined) return '';
   const { values, chosen } = path;

@@ -53,7 +53,7 @@ const ANGLE = /^([-+]?\d{1,3})° ?([\d.]+)['′’](?: ?([\d.]+)(?:["″”]|'')
 /** Counts on web pages: 1.2M views. */
 const COUNTED =
   / (views?|plays?|likes?|followers|subscribers|reviews?|ratings?|votes?|comments?|downloads|installs)$/i;
-/** A trailing plus for "at least": 10,000+, 5M+. In contrast 1+ is a school grade, and 18+ may be an age. */
+/** Matches a trailing plus for "at least": 10,000+, 5M+. 1+ does not match (a school grade); 18+ may be an age. */
 const AT_LEAST = /(?<=\d\d|\d[KMB])\+$/i;
 /** What sellers write beside a price: 1299:-, € 450.000 k.k., £500 ono, ab 12 €. */
 const REMARK =
@@ -62,7 +62,7 @@ const REMARK =
 const PACE = /^(\d+):([0-5]\d) *(?:min)? *\/ *(?:km|mi)$/i;
 /** Times of day that no kernel parses: 14.30 Uhr, 14h30. */
 const CLOCK = /^(\d+)(?:(?:[:.]([0-5]\d))? *Uhr| ?h ?([0-5]\d))$/i;
-/** Two multiples: 7억 1,000만원 */
+/** Matches an amount with two multipliers, 10^8 and 10^4: 7억 1,000만원 */
 const TWICE = /^(\d+ ?[億亿억]) ?([\d,]+ ?[万萬만])[円元원]?$/;
 const BARE = /^[-+$ ]*\d[\d.,' ]*[$% ]*$/;
 const ARROW = /^([▲△↑])|^[▼▽↓]/;
@@ -115,12 +115,12 @@ function partsIn(text: string): Amount | undefined {
   const [found, digits, over, under] = FRACTION.exec(parts.trim()) ?? [];
   const share = Number(over) / Number(under);
   if (found === undefined || !(Math.abs(share) < 1)) return undefined;
-  // 1/2 alone may be a pair of numbers, or a grade between 1 and 2.
+  // A bare 1/2 is ambiguous: it may also be a pair of numbers, or a grade between 1 and 2.
   const isClear = digits !== undefined || parts !== text;
   return { digits: digits ?? '0', factor: 1, share, kind: isClear ? 'multiple' : 'count' };
 }
 
-/** The parts of an amount in ASCII (western.ts); undefined for other texts. */
+/** Splits an amount into its parts; undefined for other texts. `cell` is already converted to ASCII (western.ts). */
 export function amountIn(cell: string): Amount | undefined {
   if (cell.length > 40) return undefined;
   const price = cell

@@ -30,7 +30,7 @@ const ZONES: Readonly<Record<string, number>> = {
   pst: -8,
 };
 
-/** +0100 (Central European Standard Time) */
+/** Matches the zone name after an offset, as in +0100 (Central European Standard Time). */
 const NAME = /[ \t]*\(.*\)$/s;
 
 /** Minutes that a zone is ahead of UTC; NaN if it is unknown. */
@@ -61,7 +61,7 @@ function clockShare(text: string): number {
 const withColons = (text: string) =>
   text.replace(/^(\d\d)(\d\d)(\d\d)?(?!\d)/, (_, h, m, s = '00') => `${h}:${m}:${s}`);
 
-/** 4.3.2021 um 12:30 · 4 March 2021 at 12:30 */
+/** Matches the separator after a date, then the time: 4.3.2021 um 12:30 · 4 March 2021 at 12:30 */
 const TIME_MARK = /^([ \tt,:])[ \t]*(?:(?:um|at)[ \t]+)?(.*)$/is;
 
 /** The time after a date, as a fraction of the day. `text` is empty, or a time after a space, T, comma or colon. */
@@ -121,7 +121,7 @@ export const fullYear = (digits: string): string =>
 function daysOf(parts: Parts, isMonthFirst = false): number {
   const { year: digits = '', month: second = '', day: first = '1', time = '', clock, sign } = parts;
   const year = Number(fullYear(digits));
-  // 04.03.2001 is the 4th of March everywhere.
+  // Dates with dots are never month-first: 04.03.2001 is the 4th of March in every country.
   if (isMonthFirst && sign === '.') return NaN;
   const [month, day] = isMonthFirst ? [first, second] : [second, first];
   const date = new Date(0);
@@ -145,9 +145,9 @@ function numbered(text: string): number {
 const YEAR_FIRST = new RegExp(`^(?<year>\\d\\d)([-/.])${DIGITS}\\2(?<day>\\d\\d)${TIME}$`, 'is');
 
 export type DateForm = {
-  /** 04/03/2001 is the 4th of March. */
+  /** If true, 04/03/2001 is the 4th of March. */
   readonly dayFirst: boolean;
-  /** 01/03/04 is the 4th of March 2001. */
+  /** If true, 01/03/04 is the 4th of March 2001. */
   readonly yearFirst?: boolean | undefined;
 };
 

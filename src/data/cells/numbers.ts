@@ -28,7 +28,7 @@ export function numberOf(text: string, decimal: Decimal): number {
   if (text.length > TEXT_LENGTH) return NaN;
   const [, inside] = NEGATIVE.exec(text) ?? [];
   const [, before = '', digits = '', behind = ''] = SIGNED.exec(text) ?? [];
-  // 1.299,- has no cents: the comma before the hyphen is a decimal sign.
+  // In a price without cents, such as 1.299,- the sign before the hyphen must be the column's decimal sign.
   const cents = /^[.,]/.exec(behind)?.[0];
   if (inside === undefined && cents !== undefined && cents !== decimal) return NaN;
   // Keep a trailing sign if there is also a leading one, so that the test below rejects the text.
@@ -48,15 +48,16 @@ export function eitherNumber(text: string, decimal: Decimal): number {
 
 /** A leading comparison sign, as in < 0.1. */
 const LIMIT = /^(?:[<>]=?|[≤≥]) */;
-/** ="12.5" protects a cell from spreadsheets; ="0125" is a code. */
+/** Matches ="12.5", written to stop spreadsheets from converting a cell. ="0125" is a code, and does not match. */
 const FORMULA = /^="(?!0\d) *(.+)"$/s;
 /** ABOUT: prefixes of approximate numbers, as in ca. 5. NOTES: footnotes, as in 5* · 5† · 5 [a] */
 const ABOUT = /^(?:[~≈]|(?:ca|circa|env|etwa|about|approx|aprox|environ)(?:\.|(?= ))) */i;
 const NOTES = /(?: *(?:[*†‡]|\[[^[\]]*\]))+$/;
-/** A unit before the number: CHF 70, Rs.500. UNIT_LAST matches 8.2 kg; there an e before digits is an exponent. */
+/** Matches a unit before the number: CHF 70, Rs.500. */
 const UNIT_FIRST = /^([a-z]+)\.?(.*)$/is;
 /** An error margin after a number: 120 ± 5 kg */
 const ERROR = `${DRESSING}(?:±|\\+/?-)${DRESSING}[\\d.,]+${DRESSING}`;
+/** Matches a unit after the number: 8.2 kg. An e followed by digits is an exponent, not a unit. */
 const UNIT_LAST = new RegExp(
   `^(\\D*\\d[\\0-\x7f\u2000-\u203f]*?)(${ERROR})?((?:e(?![+-]?\\d)|[a-df-z/]|[^\\0-\x7f\u2000-\u203f]).*)?$`,
   'is',

@@ -15,7 +15,7 @@ const BESIDE = /^([^()]*\d[^()]*?) *\(([^()]*\d[^()]*)\)$/;
 /** A unit after a number: 10 x 20 cm. */
 const UNIT = / *(?:\p{L}+\.?|["″”'′°])$/u;
 
-/** The numbers of a cell in ASCII (western.ts); empty for a cell with a single number or with texts. */
+/** Parses a cell with several numbers; empty for any other cell. `text` is already converted to ASCII (western.ts). */
 export function numbersIn(text: string, decimal: ',' | '.'): readonly number[] {
   if (text.length > 60) return [];
   // Drops the keys of {"w": 3, "h": 4}, and turns the compass letters of 52.5° N, 13.4° W into signs.
@@ -27,7 +27,7 @@ export function numbersIn(text: string, decimal: ',' | '.'): readonly number[] {
     .replace(/ *\([^()\d]*\)$/, '');
   const list = BRACKETS.exec(plain)?.[1]?.replace(/,? +/g, '; ') ?? plain.replace(BESIDE, '$1; $2');
   const numbers = list.split(BETWEEN).map((part) =>
-    // 10 m is a length, $10m and 10M are amounts.
+    // The last letter is a multiplier in $10m and 10M, but a unit in 10 m.
     /^\$.*\p{L}$|\d[KMB]$/u.test(part)
       ? amountOf(part, decimal)
       : eitherNumber(part.replace(UNIT, ''), decimal),

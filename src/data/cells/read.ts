@@ -38,7 +38,7 @@ function dateReader({ dayFirst = true, yearFirst, written }: CellForm): Read {
   };
 }
 
-/** A category column is included for parts of dates: it is read as the index of the weekday, month or hour. */
+/** Includes `CategoryColumn` because a part of a date is one. It is parsed to the index of a weekday, month or hour. */
 type Readable = NumberColumn | CodeColumn | CategoryColumn;
 
 /** Returns the parser of a column. Categories are parsed to their index, and truth values to 0 or 1. */

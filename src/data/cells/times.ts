@@ -16,7 +16,7 @@ const UNITS = [
 const halfOf = (word: string) =>
   /^(am|a\.m\.)$/i.test(word) ? 0 : /^(pm|p\.m\.)$/i.test(word) ? 12 : NaN;
 
-/** 14:30, 2:30 PM and 36:10:00.5. */
+/** Converts a time with colons to hours: 14:30, 2:30 PM, 36:10:00.5. */
 function clockHours(text: string, minutesFirst: boolean): number {
   const [, first, minutes, seconds, share, half = ''] = CLOCK.exec(text) ?? [];
   const [a, b, c] = [Number(first), Number(minutes), Number(seconds ?? 0)];
@@ -57,7 +57,7 @@ export function hoursOf(text: string, minutesFirst: boolean): number {
     if (half >= 0 && !isPeriod && parts === 0 && value >= 1 && value <= 12) {
       return found === rest && !/[.,]/.test(number) ? (value % 12) + half : NaN;
     }
-    // P1DT2H has single letters as units.
+    // In an ISO 8601 duration such as P1DT2H, each unit is a single letter.
     const word = isPeriod ? letters.charAt(0) : letters;
     const [unit = NaN] = UNITS.find(([, name]) => name.test(word)) ?? [];
     if (Number.isNaN(unit) || (!hasTime && unit < 1)) return NaN;

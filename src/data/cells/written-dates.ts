@@ -128,7 +128,8 @@ const REWRITES: readonly Rewrite[] = [
 export function writtenDate(text: string, form: DateForm): number {
   if (text.length > 60 || !/\d/.test(text)) return NaN;
   const usual = REWRITES.reduce((own, [from, by]) => own.replace(from, by as string), text);
-  // "[12345]" and "45000 (gross)" are rewritten to bare numbers, which must not pass as a spreadsheet's serial days.
+  // The rules reduce "[12345]" and "45000 (gross)" to bare numbers. Reject these, or `dateOf` would read them as a
+  // spreadsheet's serial days.
   const isDay = Number(usual) >= 1e4 && !/^(?:19|20)\d{6}$/.test(usual);
   return usual === text || isDay ? NaN : dateOf(usual, form);
 }

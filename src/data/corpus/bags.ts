@@ -76,7 +76,7 @@ function bagPlan(probe: Probe, vocabulary: readonly string[], base: number): Fil
   return { probe, rules, wording: { words: size } };
 }
 
-/** The first word id in the files. −1 means detect it: 0 if any entry has a 0, else 1. */
+/** Whether word ids start at 0 or 1. −1: decided while parsing, as 0 if any entry has id 0, else 1. */
 function baseOf({ probes, options }: Loading): -1 | 0 | 1 {
   if (probes[0].format === 'lda-c') return 0;
   const { like } = options;
