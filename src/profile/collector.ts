@@ -78,7 +78,7 @@ export async function openCollector(options: CollectorOptions): Promise<Watcher>
       const whomOf = (whom: string) =>
         hosts > 1 && whom.startsWith('worker') ? `rank ${rank}, ${whom}` : whom;
       const waits = event.waits.map(({ whom, ms }) => ({ whom: whomOf(whom), ms }));
-      // Resolve source maps here: it overlaps with the hosts' shutdown, which takes about as long.
+      // Resolve source maps while the hosts shut down: both take about the same time.
       threads.push(withSources({ ...event, waits, rank }, sourceOf));
     },
     fault: () => undefined,

@@ -203,7 +203,7 @@ export class Lab {
     return given(1, shape, this.denseRows(shape, classes));
   }
 
-  /** Work memory in which kernels unpack a row of d values, and `more` bytes. */
+  /** Allocates a kernel's work memory: room to unpack a row of d values, plus `more` bytes. */
   workFor(d: number, more: number): number {
     return this.room(8 * (d + 16) + more);
   }
@@ -219,7 +219,7 @@ export class Lab {
     return at;
   }
 
-  /** The directory of sparse rows with targets below `classes`. */
+  /** Generates sparse rows with class indices below `classes`. Returns the address of their directory. */
   sparseRows({ rows, columns }: Shape, classes: number): number {
     const directory = this.room(16 * rows);
     const part = Math.floor(columns / entriesEach);
@@ -232,7 +232,7 @@ export class Lab {
     return directory;
   }
 
-  /** The directory of dense rows of f32. */
+  /** Generates dense rows of f32. Returns the address of their directory. */
   denseRows({ rows, columns }: Shape, classes: number): number {
     const directory = this.room(16 * rows);
     const [x, target] = [this.floats(rows * columns), this.#targets(rows, classes)];

@@ -1,6 +1,6 @@
 // The limits of this machine, which kernels are compared with. A separate process measures them in a quarter of a
-// second, while other measurements wait. Background load can only lower the results. So the first few profiled runs
-// measure, and later runs use the best results, which are cached in a file beside the program.
+// second, while other measurements wait. Background load can only lower the results, so the best results are cached
+// in a file beside the program. Only the first few profiled runs measure; later runs use the cache.
 import { createHash } from 'node:crypto';
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';

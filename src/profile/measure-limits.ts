@@ -26,7 +26,10 @@ type Run = () => number;
 const rounds = 3;
 const pageBytes = 65536;
 const stepBytes = 128;
-/** Probe memory: minimum, and per thread. It only just exceeds the caches, as allocating takes longer than probing. */
+/**
+ * Size of the probed memory: the minimum total, and the bytes per thread. It is only slightly larger than the caches,
+ * because allocating it takes longer than probing it.
+ */
 const [bytesMin, bytesEach] = [64 * 2 ** 20, 16 * 2 ** 20];
 const chainedLoads = 5_000;
 

@@ -60,7 +60,10 @@ export function timeCells({ times }: Profile): readonly (readonly string[])[] {
 /** A kernel is reported as above a limit only beyond this share. The margin allows for measurement noise. */
 const aboveShare = 1.2;
 
-/** The share may exceed 100 %: bytes count as if they came from memory, and matrix products as if there were no zeros. */
+/**
+ * Formats a kernel's share of its limit. The share may exceed 100 %, because the cost estimate assumes that all bytes
+ * come from main memory, and that matrix products skip no zeros.
+ */
 function limitText({ share, by }: Limit): string {
   if (share < nearShare) return 'under 1 %';
   if (share <= aboveShare) return `${Math.round(100 * share)} % ${by}`;

@@ -11,10 +11,10 @@ export type Plain =
   | readonly Plain[]
   | { readonly [name: string]: Plain };
 
-/** For each buffer, and each table that is written in place, by name: how many leading bytes belong to the state. */
+/** Maps the name of a buffer, or of a table that is written in place, to the number of leading bytes to save. */
 export type Parts = Readonly<Record<string, number>>;
 
-/** For each kind of spread state that is checkpointed, by name: the size in bytes of each of its pieces. */
+/** Maps the name of each checkpointed spread state to the sizes of its pieces, in bytes. */
 export type PieceSizes = Readonly<Record<string, readonly number[]>>;
 
 /** The pieces that belong to a state. */

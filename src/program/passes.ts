@@ -15,7 +15,7 @@ export type Kept = {
   /** Number of partitions; it can decide the order in which sums are added up. */
   readonly partitions: number;
   readonly hosts: number;
-  /** State of the schedule's random numbers at that clock, since the pass may have drawn some. */
+  /** State of the schedule's random generator at `clock`. It is saved because the pass may have advanced it. */
   readonly random?: PrngState | undefined;
   readonly state: Plain;
   readonly parts: Readonly<Record<string, Uint8Array>>;
@@ -23,7 +23,7 @@ export type Kept = {
   readonly filed?: Readonly<Record<string, number>> | undefined;
 };
 
-/** One host's slice of a state part of `whole` bytes: `bytes` bytes from offset `from`, held at address `at`. */
+/** One host's slice of a state part: `bytes` bytes from offset `from`, at address `at`. `whole`: the part's size. */
 export type HeldBytes = {
   readonly name: string;
   readonly from: number;

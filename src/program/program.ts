@@ -203,7 +203,7 @@ export type ScheduleContext<Options, State> = Context<Options> &
     resume(piecesOf?: PiecesOf): Plain;
     /** Call after `resume` to bring the pieces to their hosts. Schedule the work that it returns, if any. */
     sendHome(spread: Spread): readonly never[];
-    /** Call before `passed` to copy the pieces here, or have their hosts save them. Returns work like `sendHome`. */
+    /** Call before `passed`: copies the pieces here, or has their hosts save them. Schedule the returned work. */
     collect(spread: Spread): readonly never[];
     /** True if the state after this pass will be saved; once it has been read, it stays the same until `passed`. */
     readonly saving: boolean;
@@ -244,7 +244,7 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
    * hosts can hold N times as much state as one.
    */
   pieces?(setup: Setup<Options>): Readonly<Record<string, number>>;
-  /** Bytes of deltas that one push may write; default: every dense table once, and 1 MiB. */
+  /** Bytes of deltas that one push may write; default: the size of all dense tables, plus 1 MiB. */
   deltaBytes?(setup: Setup<Options>): number;
   /** Bytes of `ctx.scratch`, for each thread that uses it; default 20 MiB. */
   scratchBytes?(setup: Setup<Options>): number;
@@ -280,9 +280,9 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
    * to a buffer in the previous clock. Staleness is then only between hosts. For data-parallel programs.
    */
   inStep?(setup: Setup<Options>): boolean;
-  /** The program that computes predictions with the tables of this one. */
+  /** The program that computes predictions from this program's tables. */
   readonly scorer?: AnyProgram;
-  /** The program that reads the files of this one. */
+  /** The program that reads this program's input files. */
   readonly reader?: AnyProgram;
   /** Length of a data-parallel run (no `schedule`) in clocks. Default, if `passes` is declared: one clock per pass. */
   clocks?(setup: Setup<Options>): number;

@@ -30,7 +30,7 @@ function outcomeOf({ drawn }: Shown): Outcome {
   return drawn.isShown ? 'shown' : 'not shown';
 }
 
-/** The result of a figure; if it contradicts the claim, it says so first. */
+/** A figure's finding as text. If the finding contradicts the claim, the text says so first. */
 export function findingOf({ drawn, figure }: Shown): string {
   if (drawn instanceof Error) return `No data: ${figure.claim}`;
   const { finding, isShown } = drawn;

@@ -24,7 +24,7 @@ const runsBetween = 6;
 
 const cli = new URL('./cli.js', import.meta.url);
 
-/** Keeps a core busy until it is killed, or until its time limit if its parent has died. */
+/** A script that keeps a core busy until it is killed. The time limit ends it if its parent has died. */
 const busyProgram = `const end = Date.now() + ${limits.reportRunMs}; while (Date.now() < end);`;
 
 const linesIn = (text: string) =>

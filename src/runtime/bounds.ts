@@ -4,7 +4,7 @@
 //   tables, buffers, scratch    have guards around them, filled once
 //   rows that a push reads      are copied between guards, and the copy must not change
 //   deltas                      are written between guards and copied into the log; the padding of rows must stay 0
-//   constants of kernels        must not change; a module's static variables are beside them, so must not change either
+//   constants of kernels        must not change; nor may a module's static variables, which share their memory region
 //
 // Runs without checks do not use this file.
 import { SystemError } from '../base/errors.ts';
@@ -168,7 +168,7 @@ export function openBounds(stage: Stage, arrays: OwnArrays): Bounds {
     try {
       return act();
     } catch (thrown) {
-      // A kernel that wrote out of bounds is a likelier cause than the code that finally threw.
+      // Check the guards first: an out-of-bounds write is a likelier root cause than the code that threw.
       if (!(thrown instanceof Stopped)) verify();
       throw thrown;
     }

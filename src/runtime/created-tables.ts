@@ -98,8 +98,8 @@ export function openCreatedTables(stage: Ground) {
       throw new SystemError('ERR_LIMIT', `${rule}, "${spec.name}" is one more`);
     }
     directory.add({ spec, clock, ...planTable(arena, spec, known, plan) });
-    // Checked after the entry is written: a worker that ends this clock meanwhile either finds the entry in `check`,
-    // or is found here.
+    // Check only after writing the entry, to avoid a race. A worker that ends this clock meanwhile either sees the
+    // entry in `check`, or is caught by this loop.
     for (let worker = 0; worker < plan.workers; worker++) {
       if (control.clock(worker) <= clock) continue;
       throw misuse(spec.name, `worker ${worker} finished clock ${clock} without calling it`);

@@ -27,7 +27,7 @@ export type Gate = {
   isAnswered(): boolean;
   /** Asks for rows that pushes from `clock` on will read, without waiting. */
   prefetch(clock: number, reads: Reads): void;
-  /** Number of the slowest writer's clocks that a push would see if it read these rows at once. */
+  /** How many of the slowest writer's clocks a push would see if it read these rows without waiting. */
   seen(reads: Reads): number;
   /** True if the pushes of `clock` see all clocks before it. */
   isBarrier(clock: number): boolean;
@@ -74,7 +74,7 @@ const none: Rows = { at: 0, count: 0 };
 type Missing = Rows & { readonly prefetch: number };
 
 /**
- * Picks rows that other hosts own and that contain fewer than `needed` clocks. The list of rows stays allocated until
+ * Picks remote rows that have the updates of fewer than `needed` clocks. The list of rows stays allocated until
  * they have arrived. Returns undefined if no row is picked, or all prefetches are in use.
  */
 function openPicker(stage: Stage, cluster: ClusterPlan, caches: Caches) {
@@ -170,7 +170,7 @@ function openBarriers(stage: Stage, setup: ReturnType<typeof setupOf>) {
   };
 }
 
-/** Number of clocks that a cached row must contain; 0 with eager pushes, where a row that has arrived stays fresh. */
+/** Number of clocks whose updates a cached row must have. 0 if owners send eagerly: a cached row then stays fresh. */
 const neededOf = (plan: RunPlan, required: number) => (isEager(plan) ? 0 : Math.max(0, required));
 
 /** The bound of a push: its table's bound, or a tighter one with adaptive staleness or at a barrier. */
@@ -201,7 +201,7 @@ function openBound({ events, tape }: Stage, policy: Policy, isBarrier: Gate['isB
 /** Checks the freshness of the remote rows that a push reads. */
 function openAges({ arena, control, kernels, plan }: Stage, pins: ReturnType<typeof openPins>) {
   const eager = isEager(plan);
-  /** Number of clocks contained in the stalest remote row that the push reads. */
+  /** Number of clocks whose updates have reached the stalest remote row that the push reads. */
   const oldestOf = (
     { replicas, ...place }: ClusterPlan,
     { id, name, rows }: TablePlan,

@@ -65,7 +65,7 @@ export function openGauge({ i32 }: Arena, gaugesAt: number, thread: number) {
       if (Atomics.load(i32, at + wantedCell) === 0) return;
       const { runs, total } = runsOf(log, tables, i32);
       const count = Math.min(sampleRows, total);
-      // Samples evenly over all changes, with a new offset each time: multiples of the golden ratio reach all rows.
+      // Sample the changes at even intervals. The offset advances by the golden ratio, so that every row gets its turn.
       samples += 1;
       const offset = (samples * 0.618_034) % 1;
       let [run, before] = [0, 0];

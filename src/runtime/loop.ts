@@ -4,7 +4,7 @@ import { Stopped, type Activity } from '../tables/control.ts';
 import type { Stage } from './context.ts';
 
 export type Step =
-  /** In a replay: the next step is inside the table lock. */
+  /** In a replay: the loop is about to take the table lock. */
   | { readonly kind: 'ready' }
   /** `until` may consume the awaited item, so the loop must continue as soon as it has returned true. */
   | { readonly kind: 'wait'; readonly why: Activity; readonly until: () => boolean }

@@ -9,7 +9,7 @@ import type { Event, Sender } from './messages.ts';
 
 /** Maximum characters per event; a character has at most 3 bytes. */
 const pieceLength = Math.floor(limits.messageBytesMax / 4);
-/** The supervisor empties the ring every few milliseconds. Output waits no longer than this. */
+/** Maximum wait for space in a full ring. Normally the supervisor empties the ring every few milliseconds. */
 const patienceMs = 1000;
 const napMs = 5;
 

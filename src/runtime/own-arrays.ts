@@ -9,7 +9,7 @@ export type OwnArrays = {
   make<T extends ArrayType>(type: T, length: number): ArrayOf<T>;
   /** Begins a push: frees the arrays of the last one. */
   nextPush(): void;
-  /** The memory regions in use; they have guards around them if `check`. */
+  /** The memory regions in use. With bounds checks on, they have guards around them. */
   places(): readonly Place[];
 };
 

@@ -65,7 +65,7 @@ function eachSampled(
     const last = placeOf(block.last);
     for (let first = placeOf(block.first); first < last; first += chunkRows) {
       ctx.poll();
-      // Kernels take row numbers that count from the first row of the data.
+      // Shift the block's directory, so that kernels can index it by global row number.
       const directory = block.directory - block.first * 16;
       look({ first, last: Math.min(last, first + chunkRows) }, directory);
     }

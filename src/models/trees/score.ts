@@ -26,7 +26,7 @@ type ScoreOptions = Pick<TreesFacts, 'link' | 'offset' | 'trees' | 'outputs'> & 
   readonly starts: number;
   /** Number of classes; 0 for regression. */
   readonly K: number;
-  /** Address of the bitmaps of each tree's training rows, which it skips for out-of-bag scores; 0 to skip nothing. */
+  /** Address of one bitmap per tree, marking its training rows. Out-of-bag scores skip these rows. 0: skip nothing. */
   readonly bags: number;
   /** Groups in which rows are ranked. */
   readonly groups: Groups | undefined;

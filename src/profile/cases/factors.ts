@@ -4,7 +4,7 @@ import type { Lab } from '../kernel-lab.ts';
 
 const rank = 32;
 const rowBytes = 4 * rank;
-/** Ratings of each user in a block, and of each item on average. */
+/** Number of ratings per user in a block, and mean number of ratings per item. */
 const [each, perItem] = [16, 8];
 /** Item indices within a block have 16 bits. */
 const itemsMax = 65_536;

@@ -3,7 +3,7 @@ import { gramDenseBytes, gramSumsBytes } from '../../memory/products.ts';
 import type { Cases } from '../case.ts';
 import type { Lab } from '../kernel-lab.ts';
 
-/** Entries in a column, dense and sparse. */
+/** Number of entries in a dense column, and in a sparse column. */
 const [denseRows, sparseEach] = [1024, 32];
 
 /** Dense columns of `denseRows` f32 each. */

@@ -6,7 +6,7 @@ import { call } from '../../models/call.ts';
 /** Number of columns. */
 const d = 16;
 
-/** Dense rows of two classes on the central path, before the first step. */
+/** Dense rows of two classes, with the interior-point solver on the central path before its first step. */
 function inside(lab: Lab, elements: number) {
   const rows = Math.max(1, Math.floor(elements / d));
   const directory = lab.denseRows({ rows, columns: d }, 2);

@@ -4,7 +4,7 @@ import { around, windowRecord, windowWorkBytes } from '../../models/nets/windows
 import type { Cases } from '../case.ts';
 import type { Lab } from '../kernel-lab.ts';
 
-/** Images of 16 × 16 pixels with 8 channels, and windows of 3 × 3 with 32 units. */
+/** Images of 16 × 16 pixels with 8 channels, convolved with 32 filters of 3 × 3. */
 const [side, channels, across, units] = [16, 8, 3, 32];
 const [pixels, weights] = [side ** 2, across ** 2 * channels];
 const [pixelBytes, rowBytes] = [4 * channels, 4 * units];
@@ -31,7 +31,7 @@ function convolution(lab: Lab, wanted: number, transposed: 0 | 1 = 0) {
   };
 }
 
-/** Weights packed as gemm panels: as they are for the forward pass, or transposed for the input gradient. */
+/** Packs weights as gemm panels. They are transposed for the input gradient, but not for the forward pass. */
 function panelsOf(lab: Lab, transposed: 0 | 1): number {
   const [k, n] = transposed ? [units, weights] : [weights, units];
   const panels = lab.room(panelBytes(k, n));

@@ -7,7 +7,7 @@ import { call } from '../../models/call.ts';
 const [K, each, perWord] = [128, 64, 32];
 const beta = 0.01;
 
-/** Documents of random words, and the rows of their words, without topics yet. */
+/** Generates documents of random words, and an empty word-topic table for them. */
 function corpus(lab: Lab, tokens: number) {
   const { kernels } = lab;
   const documents = Math.max(1, Math.floor(tokens / each));

@@ -143,7 +143,7 @@ function outcomeOf(bench: Bench, call: Call): Outcome {
 const writtenBy = (accesses: readonly Access[]): number =>
   accesses.filter(({ writes }) => writes).reduce((most, { count }) => Math.max(most, count), 1);
 
-/** Compares the results of the kernel with the results of another form of it. */
+/** Compares the kernel's results with the results of a reference implementation. */
 export function compareWith(bench: Bench, reference: Call, { work, accesses }: Facts): Comparison {
   const own = open(bench.module.bytes, bench.lab)[bench.kernel.name]!;
   const terms = work.operations / Math.max(1, writtenBy(accesses));

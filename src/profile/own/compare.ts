@@ -1,5 +1,5 @@
-// Compares the results of a kernel with the results of its plain form. Sums in another order round differently, so
-// numbers may differ as much as rounding explains, but not more.
+// Compares a kernel's results with the results of its plain reference version. The two may sum in different orders,
+// so differences within the rounding error are tolerated.
 import type { Element } from './notes.ts';
 
 /** The return value of a call, and the arrays that it wrote. */

@@ -1,11 +1,11 @@
-// Shares of a kernel's time by line, from two marked copies (markers.ts):
+// Splits a kernel's time by source line, by sampling two instrumented copies of it (markers.ts):
 //
-//   loops   marked where loops begin and end, so that these run at full speed: the share of each loop
-//   lines   marked at every line: how lines share the time of their loop
+//   loops   has marks only where loops begin and end, so loops run at full speed; gives each loop's share
+//   lines   has a mark at every line; gives each line's share of its loop
 //
-// Processors work on several lines of a loop at once, marks slow short lines down, and compilers move divisions and
-// roots away from their lines. So a line's share of its loop's time is only an estimate. It is reported as a range
-// that covers the line's shares of the samples, of the instructions and of the arithmetic.
+// A line's share of its loop's time is only an estimate: processors overlap several lines, the marks add overhead to
+// short lines, and compilers move divisions and square roots to other lines. So the share is reported as a range
+// that covers three estimates: by samples, by instruction count and by arithmetic instructions.
 import { dataSizes } from '../sizes.ts';
 import { isSlow } from '../../wasm/opcodes.ts';
 import { repeated } from '../../wasm/repeat.ts';

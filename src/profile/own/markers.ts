@@ -5,9 +5,9 @@
 //   sampler        ▲              ▲              ▲              ▲
 //
 // Processors finish instructions in order, so the cell shows the instruction that the processor waits for. But
-// compilers reorder arithmetic: to prevent that, the written value depends on the last result of the previous line,
-// through a zero that the compiler cannot know. V8's own profiler distinguishes functions of WebAssembly, but not
-// lines.
+// compilers reorder arithmetic. To prevent that, each mark has a fake dependency on the previous line's last result:
+// it writes site | (result & zero), where the zero is opaque to the compiler. V8's own profiler distinguishes
+// functions of WebAssembly, but not lines.
 import { unsigned, signed } from '../../wasm/bytes.ts';
 import { withBodies, type Body, type Module, type NewBody } from '../../wasm/module.ts';
 import type { Letter } from '../../wasm/opcodes.ts';
@@ -41,7 +41,7 @@ function mark(site: number, cell: number, zero: number, result: Result | undefin
 }
 
 /**
- * A branch that is never taken, but ends a block of code: V8 does not move the arithmetic of the next line before it.
+ * A branch that is never taken. It ends a basic block, which keeps V8 from hoisting the next line's arithmetic.
  *
  *   if (zero) store …
  */
@@ -70,7 +70,7 @@ function markedBody({ locals, type }: Body, steps: readonly Step[], cell: number
   };
   const letters = new Set(steps.flatMap(({ instruction: { opcode } }) => opcode.gives));
   const main = awaited.findLast((letter) => letters.has(letter));
-  // After a branch, marks depend on the last result of the kernel's main type: V8 moves arithmetic across iterations.
+  // After a branch, a mark depends on the latest result of type `main`, or V8 would move arithmetic across iterations.
   const latest = main && held(main);
   let last = -1;
   let result = latest;
@@ -149,7 +149,7 @@ export function withLoopMarkers(module: Module, placed: Placed, cell: number): U
   });
 }
 
-/** For each site, the number that stands for its loop. */
+/** The loop number of each site. */
 export function loopsOf(placed: Placed): readonly number[] {
   const numbers = loopNumbers(placed);
   return placed.sites.map(({ loop }) => numbers.get(loop)!);

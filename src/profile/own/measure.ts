@@ -154,7 +154,7 @@ export function profileOwn(
   const [chains, rounds] = [chainsIn(bench), roundsOf(facts, bench.placed)];
   const inner = innerWorkOf(facts.accesses, chains, rounds);
   const measured = { traced, inner, reference: plain };
-  /** Runs `measure` and explains a trap. Known out-of-bounds accesses get the blame: they may trap in any call. */
+  /** Runs `measure` and explains a trap. A known out-of-bounds access counts as the cause: it may trap in any call. */
   const told = <T>(bytes: number, measure: () => T): T => {
     if (facts.outside === undefined) return explained(bench, bytes, measure);
     try {

@@ -19,7 +19,7 @@ const everyNs = 10_000;
 const [wantedMs, longestMs] = [120, 5000];
 /** A batch counts as interrupted if the thread waited for a processor for more than this share of it. */
 const waitedMost = 0.02;
-/** Fallback if the OS reports no waiting time: a batch this many times as long as the shortest was interrupted. */
+/** If the OS reports no waiting time, a batch counts as interrupted if it exceeds the shortest by this factor. */
 const interrupted = 1.15;
 /** With this many samples a share is accurate to 4 percentage points, at 99.8 % confidence. */
 const samplesWanted = 1500;

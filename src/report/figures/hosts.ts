@@ -10,7 +10,7 @@ import { scenes, type Scene } from './simulated.ts';
 const partitions = 64;
 /** Step size at which both policies converge well: the default is three times as large. */
 const calmRate = 1;
-/** Speed-up that essp must reach. `calm`: as a share of the number of hosts. `stalls`: as a multiple of bsp's. */
+/** Speed-up that essp must reach: `calm` × the number of hosts without stalls, `stalls` × bsp's speed-up with them. */
 const least = { calm: 0.7, stalls: 1.25 } as const;
 const policies = [
   { name: 'bsp', consistency: 'bsp', look: 0 },
@@ -19,7 +19,7 @@ const policies = [
 
 const sizesOf = ({ quick }: Extent) => (quick ? [2, 8] : [2, 4, 8, 16]);
 
-/** Only stalls are random; without them, time is the same for all seeds. */
+/** The calm scene needs only one seed: stalls are the only source of randomness in the time. */
 const seedsOf = ({ seeds }: Extent, { id }: Scene) => seeds.slice(0, id === 'calm' ? 1 : 3);
 
 function runOf({ data }: Extent, scene: Scene, hosts: number, seed: number): Run {

@@ -128,7 +128,7 @@ const axis = () => logarithmic({ from: 0.01, to: 100 });
 
 type ByRatio = readonly { readonly ratio: number; readonly share: number }[];
 
-/** For each ratio, the worst training's median over the seeds. */
+/** For each ratio: takes each training's median over the seeds, and returns the worst of these medians. */
 const worstOf = (all: readonly (readonly Seen[])[]): ByRatio =>
   all[0]!.map(({ price: { ratio } }, i) => {
     return { ratio, share: Math.max(...all.map((seen) => spreadOf(seen[i]!.shares).middle)) };

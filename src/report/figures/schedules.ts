@@ -63,8 +63,8 @@ function crowded(extent: Extent, seed: number, how: keyof typeof crowds): Run {
 }
 
 /**
- * The duality gap in per cent against the updates, for the current model rather than the best so far. Computing the gap
- * reads every variable, so it counts as one update per variable.
+ * The curve of the duality gap, in per cent, over the number of updates. It shows the current model, not the best so
+ * far. Computing the gap reads every variable, so it counts as one update per variable.
  */
 function courseOf(results: Results, run: Run): readonly Point[] {
   const lines = results.of(run);

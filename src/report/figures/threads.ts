@@ -6,7 +6,7 @@ import { doneOf, type Results, type Run } from '../run.ts';
 import { spreadOf, spreadText } from '../spread.ts';
 import type { Rates } from '../../profile/rates.ts';
 
-/** Each job runs for a second or more, since threads take 0.1 s to start. */
+/** Each job runs for a second or more, so that the 0.1 s for starting threads hardly affects the speed-up. */
 const jobsOf = ({ quick, data }: Extent) =>
   [
     ['lda', data('sotu.tsv.gz'), ...words('--topics 100 --passes 60')],

@@ -81,7 +81,7 @@ import {
   wordPieces,
 } from './words.ts';
 
-/** False if a count was lost. */
+/** Result of a phase: false if its check finds that token counts were lost. */
 type Sound = boolean | void;
 type Scheduler = Scheduling<LdaOptions, Sound>;
 type Walk<T> = Walking<T, Sound>;
@@ -216,7 +216,7 @@ function* prepare(ctx: Scheduler): Walk<void> {
   if (!takesTurns(ctx)) yield* forParts(ctx, 'enter');
 }
 
-/** Samples one stratum of a window, the `round`-th since the beginning; returns Δ_t. */
+/** Samples stratum `t` of a window and returns Δ_t. `round`: number of strata sampled so far. */
 function* rotate(ctx: Scheduler, t: number, round: number): Walk<number> {
   const { kernels, arena, partitions: grid } = ctx;
   const { topics } = ldaShape(ctx);

@@ -23,7 +23,7 @@ import {
 import { call } from '../../call.ts';
 import { tableOf, type Table } from './words.ts';
 
-/** Bytes from the plan's beginning to the arrays that it points to. */
+/** Bytes reserved for the plan in scratch. The arrays that it points to follow it. */
 const planBytes = 128;
 /** For mh: the maximum tokens of a word per visit (VISIT), and the number of proposals of each kind per token. */
 const visitTokens = 16_384;
@@ -49,7 +49,7 @@ export type Sampler = {
   readonly plan: (ctx: Scope, to: Scratch) => void;
 };
 
-/** Allocates the exact sampler's sums by topic, for words with at most `found` topics: assembly/lda/sample.ts. */
+/** Allocates the exact sampler's per-topic arrays (assembly/lda/sample.ts). `found`: maximum topics per word. */
 function planSums({ arena }: Scope, { shape, at, room }: Scratch, found = shape.topics) {
   const { topics, padded } = shape;
   const [q, counts, marks, list] = [padded * 4, topics * 4, topics, found * 4].map(room);
@@ -97,7 +97,7 @@ export function samplerBytes({ padded }: Pick<LdaShape, 'padded'>): number {
   return 4096 + 64 * padded + 8 * visitTokens;
 }
 
-/** Writes the sampler's plan to this thread's scratch. Kernels re-zero the arrays that they need zeroed. */
+/** Writes the sampler's plan to this thread's scratch. Its arrays are zeroed once; kernels clear them for reuse. */
 export function openPlan(ctx: Scope, shape: LdaShape): number {
   const { arena, scratch } = ctx;
   let top = scratch.at + planBytes;

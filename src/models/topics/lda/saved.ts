@@ -84,7 +84,7 @@ function* withWordsOf(
   const { words } = trained.facts as TopicFacts;
   const isMet = new Uint8Array(words);
   for (const { nonzeros, index } of blocks) {
-    // Words that the model does not have are beyond the end of `isMet`, where writing has no effect.
+    // Unknown words have indices past the end of `isMet`; a typed array ignores such writes.
     for (const word of arena.i32.subarray(index / 4, index / 4 + nonzeros)) isMet[word] = 1;
     yield;
   }

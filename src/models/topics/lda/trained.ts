@@ -12,7 +12,7 @@ import { blockStart, sizesHere, sum, sumBefore, type LdaOptions } from './layout
 import { openBlock } from './words.ts';
 import { call } from '../../call.ts';
 
-/** The memory of a run that has ended, in the form that its program used. `parts`: the parts on this host. */
+/** Gives access to a finished run's buffers and pieces, like a program's context. `parts`: the parts on this host. */
 function memoryOf({ host: { arena, kernels }, world }: Session, run: RunResult) {
   const { plan } = run;
   return {
@@ -71,7 +71,7 @@ type Lists = {
   /** Number of words or documents on all hosts, and the range on this host. */
   readonly count: number;
   readonly here: Range;
-  /** Index of the cell, in a part's sums, that counts these lists' entries. */
+  /** Index into a part's sums: the cell with the number of entries of its words or documents. */
   readonly cell: number;
 };
 

@@ -8,8 +8,8 @@
 //   in memory    during training, the tokens' topics and places borrow the output buffers `docTopics` and
 //                `docCounts`, which are large enough
 //   in a file    the windows of a part share a region: `enterWindow` reads the image, `leaveWindow` writes what has
-//                changed. Workers do both themselves: with the system's cache it takes 1 % of the
-//                time of sampling
+//                changed. Workers do this I/O themselves: with the OS page cache it takes 1 % of the
+//                sampling time
 //
 //   file   │ documents │ images of the windows of part 0 │ images of part 1 │ …
 import { SystemError } from '../../../base/errors.ts';
@@ -38,7 +38,7 @@ const spillOf = (ctx: Pick<LdaContext, 'data'>) => corpusOf(ctx.data).spill;
 
 const padded = (bytes: number) => Math.ceil(bytes / 16) * 16;
 
-/** Bytes that the words and counts of the largest block take, if they lie in a file. */
+/** Buffer size for reading the largest block's words and counts from the spill file; 0 without spilling. */
 export function stagingBytes({ spill, blocks }: Corpus): number {
   const most = blocks.reduce((high, { nonzeros }) => Math.max(high, nonzeros), 0);
   return spill === undefined ? 0 : 2 * padded(most * 4);
@@ -229,7 +229,7 @@ function placeInMemory(ctx: LdaContext, part: number, all: readonly Uint32Array[
   }
 }
 
-/** Builds a window's documents, without topics yet, and their token list by word, at the addresses in its line. */
+/** Builds a window's documents, without topics yet, and their token list by word. `own` has the target addresses. */
 function buildWindow(ctx: LdaContext, own: Uint32Array, range: Range): void {
   const { kernels, arena } = ctx;
   const { perWord: cursors, shape } = ctx.state;

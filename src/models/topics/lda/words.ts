@@ -47,7 +47,7 @@ export function tableOf(ctx: Scope, block: number): Table {
   return [rows - first * 4, lengths - first * 4, entries];
 }
 
-/** Bytes of the pieces that a saved state contains. */
+/** Size in bytes of each block's `lengths` and `entries`, the pieces that go into a checkpoint. */
 export function tableSizes(ctx: Scope & Pick<Context<LdaOptions>, 'partitions'>) {
   const sizes = (bytes: number, before: (block: number) => number) =>
     Array.from({ length: ctx.partitions }, (_, b) => bytes * (before(b + 1) - before(b)));

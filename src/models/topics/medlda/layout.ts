@@ -31,7 +31,7 @@ export type MedldaOptions = {
   /** α of every topic. */
   readonly alpha: number;
   readonly beta: number;
-  /** c: 2c is the cost of a unit of hinge loss. */
+  /** The cost parameter c: the hinge loss is weighted by 2c. */
   readonly cost: number;
   /** The margin ℓ. */
   readonly margin: number;

@@ -53,7 +53,7 @@ type State = {
 };
 type Push = PushContext<TopicsWork, State>;
 
-/** Yields each document's number, and its part of the block's arrays. */
+/** Yields each document's index in the block, and its bag of words. */
 function* documentsOf(ctx: Push, block: CorpusBlock) {
   const { i32 } = ctx.arena;
   for (let d = 0; d < block.documents; d++) {

@@ -22,7 +22,7 @@ import {
 /** n × n, symmetric, 0 on the diagonal, in the order of `chosen`. */
 export type Distances = { readonly n: number; readonly values: Float64Array };
 
-/** Hellinger distances between chosen topics; the cost is n² and Σ_w (topics of w)². */
+/** Hellinger distances between the n chosen topics. Takes time O(n² + Σ_w t_w²), where word w has t_w topics. */
 export function hellinger(
   memory: Memory,
   placed: PlacedTopics,

@@ -9,8 +9,8 @@
 //   φ_kw = (n_kw + β) / (n_k + Vβ)          a topic's words
 //   θ_dk = (n_dk + α_k) / (N_d + Σα)        a document's topics
 //
-// So φ is sparse except for its background β / (n_k + Vβ): sums over k need a word's entries, and the background is
-// summed once.
+// So φ is a sparse matrix plus the smoothing term β / (n_k + Vβ). A sum over topics visits only the word's entries:
+// the smoothing term is the same for all words, and is summed once.
 import type { Range } from '../../../base/ranges.ts';
 
 export type FiledCounts = {

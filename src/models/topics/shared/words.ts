@@ -2,7 +2,8 @@
 //
 //   relevance   r = λ ln φ_kw + (1 − λ) ln (φ_kw / p_w),  p_w = n_w / Σ n   (Sievert, Shirley 2014)
 //   weight      λ = 1: the most frequent words of the topic
-//   lift        λ = 0: the words that are most specific to the topic. Rare words would win: λ < 1 leaves them out
+//   lift        λ = 0: the words that are most specific to the topic. Rare words would rank first, so they are
+//               skipped whenever λ < 1
 //
 // and its documents, by θ_dk.
 import type { DocTopics } from './trained-topics.ts';
@@ -36,7 +37,7 @@ function ranked(
     const bytes = 16 * count * (top + 1);
     const lists = zeros(memory, bytes);
     const cells = memory.arena.i32.subarray(lists / 4, (lists + bytes) / 4);
-    // The kernel writes indices within the part. They are converted to global indices n, stored as ~n to mark them.
+    // Convert the kernel's part-local indices to global ones. Index n is stored as ~n, so it is not converted twice.
     await rank(lists, (first = 0) => {
       for (let list = 0; list < cells.length; list += 4 * (top + 1)) {
         for (let at = list + 6, i = 0; i < cells[list]!; at += 4, i++) {

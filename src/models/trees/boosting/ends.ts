@@ -27,7 +27,7 @@ type Asked = {
   modelOf(end: Grown): TrainedModel;
 };
 
-/** Distance by which both ends must move outwards. */
+/** Distance by which both ends of the interval must move outwards to reach the requested coverage. */
 async function missingWidth(
   session: Session,
   { data, options, percent, seed, modelOf }: Asked,

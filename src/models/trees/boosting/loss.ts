@@ -88,7 +88,7 @@ function huberOf(labels: Int32Array | Float32Array, delta: number | undefined): 
   return { kind: 'huber', shape: delta ?? deltaFor(low, high), start };
 }
 
-/** Kurtosis of an exponential distribution: with heavier tails a few numbers dominate sums of squares. */
+/** Kurtosis threshold for heavy tails (an exponential distribution has 9). Above it, a few labels dominate the loss. */
 const heavyTails = 9;
 
 /** The mean of the numbers, and their kurtosis. */

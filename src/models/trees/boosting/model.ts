@@ -3,9 +3,9 @@
 //
 //   objective   `formula` below
 //
-// with the cross-entropy of softmax(s), or of the log odds of two classes, ½ (y − s)² for numbers, or another loss
-// for numbers: assembly/trees/gradients.ts has the formulas. The objective is computed on held-out rows if there are
-// some, else on all rows. Rankings learn from pairs of rows of a group, and their objective is 1 − NDCG:
+// Classification uses the cross-entropy of softmax(s); with two classes, s is the log odds. Regression uses
+// ½ (y − s)² or another loss: assembly/trees/gradients.ts has the formulas. The objective is computed on held-out rows
+// if there are some, else on all rows. Rankings learn from pairs of rows of a group, and their objective is 1 − NDCG:
 // assembly/trees/rank.ts. Trees are grown by second derivatives as in XGBoost (Chen and Guestrin 2016): λ shrinks the
 // values of leaves. A warm start adds trees to a model.
 import { SystemError } from '../../../base/errors.ts';
@@ -57,15 +57,15 @@ const smallRows = 10_000;
 const rounds = { usual: 200, found: 500 };
 /** Default shape of trees. Regression trees use all columns: a sample would often lack the decisive column. */
 const plainTrees = { depth: 6, columnSample: 1 };
-/** Depth for small tables, chosen on half of the public tables of bench/peers/defaults. */
+/** Depth for small tables, tuned on half of the public data sets in bench/peers/defaults. */
 const smallDepth = 5;
-/** For classification on small tables, each tree samples `columns` columns, clamped to a share in [least, most]. */
+/** Columns sampled per tree for classification on small tables. `least` and `most` bound their share of all columns. */
 const sampled = { columns: 6, least: 0.2, most: 0.6 };
-/** A second depth to try, and the maximum table size in cells for such trials, which keeps them to a few seconds. */
+/** A second depth to try. Shapes are tried only if rows × columns × classes ≤ `triedCells`, so trials take seconds. */
 const [triedDepth, triedCells] = [8, 500_000];
 /**
- * Default minimum weight of a leaf. With many classes, each has a small probability p and a row weighs 2p (1 − p):
- * leaves of a few rows would never reach the usual minimum.
+ * Default minimum weight of a leaf. It is lower with many classes: a row weighs 2p (1 − p), and the class probability
+ * p is then small, so leaves of a few rows would never reach the usual minimum.
  */
 const leastWeight = { usual: 1, ofMany: 0.1, classes: 10 };
 
@@ -292,7 +292,7 @@ const findsTurns = (
 ): boolean =>
   earlyStopping === 'auto' && task !== 'ranking' && (rows <= smallRows || stopBy !== 'loss');
 
-/** Changes of the trees' shape that are tried one after the other, each on top of the best shape so far. */
+/** Alternative shape options for the trials. They are tried in turn, each applied to the best options so far. */
 function otherShapes(
   { rows, columns, classes }: Samples,
   { depth, leaves, columnSample }: Options,

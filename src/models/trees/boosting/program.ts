@@ -145,7 +145,7 @@ function* scalesFor(ctx: Ctx, state: State): Steps<Turn['scales']> {
   }
 }
 
-/** Variance of a row's gradient divided by its curvature, if the predictions are right. */
+/** The ratio Var(gradient) / curvature of a row, assuming that the model's predictions are correct. */
 function noiseOf({ options }: Ctx, { loss, weight }: State): number {
   switch (options.loss.kind) {
     case 'squared':

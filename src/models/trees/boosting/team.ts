@@ -148,8 +148,8 @@ function fillNs({ data, options }: Pick<Team, 'data' | 'options'>): number {
   const { rows, columns, nonzeros } = data as Samples;
   const { depth, leaves, sparse } = options;
   const cells = sparse === undefined ? rows * columns : nonzeros;
-  // On each level only the smaller children are filled, at most half the rows; gradients and splits cost about as
-  // much as four columns.
+  // Each level fills only the smaller children's histograms, so it visits at most half the rows. Computing gradients
+  // and splitting rows cost about as much as four extra columns.
   return rowNs * (cells + 4 * rows) * (1 + Math.min(depth, leaves) / 2);
 }
 

@@ -31,7 +31,7 @@ import {
 export type Turn = {
   readonly turn: number;
   readonly scales: readonly [g: number, h: number];
-  /** Variance of a row's gradient divided by its curvature. */
+  /** The ratio Var(gradient) / curvature of a row. */
   readonly noise: number;
   readonly offset: number;
 };

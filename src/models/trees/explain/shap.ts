@@ -49,7 +49,7 @@ type Walk = Rule & {
   readonly tree: Tree;
   readonly row: ArrayLike<number>;
   readonly gates: Map<number, Gate>;
-  /** By depth, for each point of the quadrature: the product of all f_k, and the sum over the leaves below. */
+  /** Indexed by depth, then by quadrature point. `products`: product of all f_k. `sums`: sum over the leaves below. */
   readonly products: Float64Array[];
   readonly sums: Float64Array[];
   add(column: number, x: number): void;
@@ -73,7 +73,7 @@ function visit(walk: Walk, node: number, depth: number): Float64Array {
   for (const child of [left, left + 1]) {
     const one = child === chosen ? before.one : 0;
     const zero = before.zero * shareOf(tree, child, node);
-    // Leaves below have the weight 0, whether the column is known or not.
+    // Skip this subtree: its leaves have weight 0, whether the column is known or not.
     if (one === 0 && zero === 0) continue;
     const through = (gate: Gate, q: number) => q * gate.one + (1 - q) * gate.zero;
     const now = { one, zero };
@@ -85,7 +85,7 @@ function visit(walk: Walk, node: number, depth: number): Float64Array {
     let adds = 0;
     for (let i = 0; i < points.length; i++) {
       const q = points[i]!;
-      // Replaces the contribution of an earlier split by the same column.
+      // An earlier split on the same column has already counted these leaves, so subtract its term.
       const counted = (before.one - before.zero) / through(before, q);
       adds += weights[i]! * found[i]! * ((one - zero) / through(now, q) - counted);
       below[i]! += found[i]!;

@@ -103,7 +103,7 @@ const [manyTrees, triedTrees, triedRows] = [30, 12, 10_000];
 
 type Shape = Pick<GrowOptions, 'tries' | 'minLeaf'>;
 
-/** Trying all columns is far slower, so it must lower the error by at least this share. Smaller drops are noise. */
+/** Minimum relative drop in error that justifies trying all columns, which is far slower. Smaller drops are noise. */
 const clearly = 0.06;
 
 /**
@@ -178,7 +178,7 @@ export const randomForest = defineModel({
     if (weights !== undefined) return weightsInMemory;
     return interval === undefined ? undefined : '--interval keeps rows';
   },
-  // Counts the row lists of one thread only: further threads grow trees only if memory is left.
+  // The estimate includes only one thread's row lists: more threads grow trees only if memory is left.
   needs: (sketched) => binnedBytes(sketched, hasLists(sketched.data)) + sketched.data.rows * 33,
   state: treesState,
   train: seeing(async (session, request) => {

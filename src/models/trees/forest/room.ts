@@ -65,7 +65,7 @@ export function fitting(bytes: number, tree: Count, most: Count): Count {
 }
 
 const firstRoom: Count = { nodes: 16_384, words: 32_768 };
-/** Minimum work per call of forest_grow, in cells. If less fits, the buffer is enlarged first. */
+/** Minimum work per call of forest_grow, in cells. The buffer grows first if that much output might not fit. */
 const cellsMin = 4096;
 
 /**
@@ -118,7 +118,7 @@ export function openRoom(arena: Arena, tree: Count, classes: number) {
     keep(grown: Count): void {
       used = { nodes: used.nodes + grown.nodes, words: used.words + grown.words };
     },
-    /** Returns all finished trees, by part; the next trees overwrite them. */
+    /** Returns the memory ranges of all finished trees' nodes, notes and words. The next trees overwrite them. */
     take() {
       const taken = parts.map((part) => ({
         part,

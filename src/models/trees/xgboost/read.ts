@@ -171,7 +171,7 @@ export function readXgboost(path: string, text: string): ReadModel {
   }
   const outputs = Math.max(1, Number(parameters['num_class']));
   const features = Number(parameters['num_feature']);
-  // Later versions write a number for each class.
+  // Newer XGBoost versions write one base score per class.
   const bases = String(parameters['base_score']).replace(/[[\]]/g, '').split(',').map(Number);
   const [score = 0, ...others] = bases.map((base) => scoreOf[link]?.(base) ?? base);
   const classes = link === 'softmax' || link === 'logistic' ? Math.max(2, outputs) : 0;

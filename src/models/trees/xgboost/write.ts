@@ -56,7 +56,7 @@ function writeTree(
     if (isSet(node)) return 0;
     const value = tree.value(node);
     if (isLeaf(node)) return short(share * value);
-    // An infinite value, which sends only missing values right, becomes the largest f32.
+    // An infinite threshold sends only missing values right. It is written as the largest f32.
     return value < f32Max ? Math.min(short(neighbour(value, 1)), f32Max) : f32Max;
   };
   let from = 0;
@@ -127,7 +127,7 @@ function textOf(model: JsonModel): string {
     if (!lists.includes(key)) return value;
     return (value as readonly number[]).map((x) => x.toExponential()).join();
   });
-  // Quotation marks inside texts are escaped, so a match is always a key.
+  // The pattern can match only a JSON key, because quotation marks inside strings are escaped.
   return text.replace(new RegExp(`"(${lists.join('|')})":"([^"]*)"`, 'g'), '"$1":[$2]');
 }
 

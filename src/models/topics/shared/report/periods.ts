@@ -42,7 +42,7 @@ export function periodsOf(dates: ArrayLike<number>, most = periodsMax): Periods 
     const length = dayOf(years);
     return Math.floor(high / length) - Math.floor(low / length) + 1;
   };
-  // Periods are no finer than the dates: if every date starts a year (or a month), that is the shortest period.
+  // Periods are no finer than the dates: if all dates are whole years (or months), so are the periods.
   const finest = [1, 1 / 12].find((length) =>
     known.every((date) => dayOf(date) % dayOf(length) === 0),
   );
