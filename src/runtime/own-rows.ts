@@ -12,7 +12,7 @@ import type { OwnRows, OwnState, PartitionedRows } from '../program/program.ts';
 /** A range of partitions, and slice number `part` out of `parts` slices of their rows. */
 export type Share = { readonly partitions: Range; readonly part: number; readonly parts: number };
 
-/** Rows of a share. A pass takes `parts` clocks, and visits each row in one of them. */
+/** Row range of a share. A pass takes `parts` clocks, and each clock visits one slice of the rows. */
 function rowsIn(rows: number, partitions: number, { partitions: own, part, parts }: Share): Range {
   if (own.first === own.last) return { first: 0, last: 0 };
   const { first } = rangeOf(rows, partitions, own.first);

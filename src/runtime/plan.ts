@@ -46,7 +46,7 @@ export type RunPlan = ScratchPlan & {
   readonly resume?: Kept | undefined;
   /** Minimum time between two checkpoints; if absent, none are saved. */
   readonly keepEveryMs?: number | undefined;
-  /** Spread state larger than this many bytes is saved to files by the hosts that hold it. If absent, it never is. */
+  /** Size in bytes above which each host saves its part of the spread state to files. If absent, no host does. */
   readonly filedFrom?: number | undefined;
   /** A planted bug, for the tests of the auditor: reads start one clock too early. */
   readonly canary: 'early-read' | undefined;
@@ -88,7 +88,10 @@ export type ReplicaPlan = {
   readonly deltas: TablePlan;
   /** One u8 a row: 1 if the row has deltas that are not in a batch yet. */
   readonly touched: number;
-  /** One i32 a row: 1 + the number of other hosts' clocks that a cached row contains; 0 if the row never arrived. */
+  /**
+   * Freshness of the cached rows, one i32 per row: 1 + the number of other hosts' clocks whose updates the row
+   * includes. 0 means that the row has never arrived.
+   */
   readonly rowClocks: number;
 };
 
@@ -153,8 +156,8 @@ export function ownRows(cluster: ClusterPlan | undefined, rows: number): Range {
 const createdBytes = 16 + limits.tablesMax * limits.createdTableBytes;
 
 /**
- * True if the scheduler runs on the first worker's thread: one of the two always waits while the other computes. The
- * scheduler of a user's program has a thread of its own, since it may print, and keep values in its module.
+ * True if the scheduler shares the first worker's thread. Without a pipeline, the two never compute at the same time.
+ * A user's program gets a separate scheduler thread, since the program may print, and keep state in its module.
  */
 export const schedulesItself = ({ scheduled, pipeline, program, cluster }: RunPlan): boolean =>
   scheduled && pipeline === 0 && 'builtIn' in program && (cluster?.rank ?? 0) === 0;
@@ -196,8 +199,8 @@ export type ClusterPlace = Pick<ClusterPlan, 'rank' | 'size' | 'run' | 'sending'
 };
 
 /**
- * The hidden table of an audited run: row w counts the clocks of worker w that were folded in. It has the tightest
- * bound of all tables that are read, as it represents all of them.
+ * The ledger, a hidden table of an audited run: row w counts the clocks of worker w that were folded in. The ledger
+ * stands in for all tables that are read, so it gets the smallest of their staleness bounds.
  */
 function ledgerSpec(workers: number, specs: readonly TableSpec[], run: Policy): TableSpec {
   const read = specs.filter(({ access }) => access !== 'none');
@@ -256,8 +259,8 @@ function checkShareable(program: AnyProgram, tables: readonly TablePlan[]): void
 }
 
 /**
- * With a pipeline, pushes run while earlier clocks are pulled: reads then need copies, and each clock a log of its
- * own. @throws ERR_PROGRAM if `pipeline` is out of range
+ * Validates the pipeline depth. With a pipeline, pushes run while earlier clocks are pulled. Pushes must then read
+ * copies, and each clock needs its own log. @throws ERR_PROGRAM if `pipeline` is out of range
  */
 function checkPipeline(program: AnyProgram, pipeline: number): number {
   if (Number.isInteger(pipeline) && pipeline >= 0 && pipeline <= limits.pipelineMax)
@@ -266,7 +269,7 @@ function checkPipeline(program: AnyProgram, pipeline: number): number {
   throw new SystemError('ERR_PROGRAM', `${program.name}: ${rule}, got ${pipeline}`);
 }
 
-/** Number of partitions: a resumed run keeps its number, unless the program gives the same result with any. */
+/** Number of partitions. A resumed run keeps the saved number, unless the program's result does not depend on it. */
 function partitionsOfRun(
   program: AnyProgram,
   { resume, partitions }: RunRequest,

@@ -27,7 +27,7 @@ function kernelOf(error: unknown): string | undefined {
   return [...frames].at(-1)?.[1];
 }
 
-/** The line of a user's program in a stack, to be added to a message; '' if it has none. */
+/** Suffix for an error message: the line of the user's program in `stack`, or '' if the stack has no such line. */
 export function placeIn(stack: string, source: ProgramSource): string {
   const line = 'builtIn' in source ? undefined : lineOf(stack, source.url);
   return line === undefined ? '' : `\nat ${line}`;
@@ -43,7 +43,7 @@ export function programFault(thrown: unknown, source: ProgramSource, where: stri
   return { ...fault, message: withPlace(what, where) + placeIn(fault.stack ?? '', source) };
 }
 
-/** Runs one step of an actor that has no thread of its own. @throws its fault, with the actor's name */
+/** Runs one step of an actor that has no thread of its own. @throws the step's error, with the actor's name */
 export function stepOf<T>(source: ProgramSource, who: () => string, step: () => T): T {
   try {
     return step();

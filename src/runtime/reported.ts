@@ -15,7 +15,7 @@ function plain(value: unknown): unknown {
   try {
     return JSON.parse(JSON.stringify(value, asNumber), withKeys) as unknown;
   } catch {
-    // `value` contains itself.
+    // JSON cannot represent a circular reference.
     return Object.prototype.toString.call(value);
   }
 }

@@ -10,11 +10,11 @@ import { guardBytes } from '../memory/guards.ts';
 const owners = { program: 0, runtime: 4 } as const;
 const lineBytes = 8;
 
-/** Allocates the address cells for all workers, plus two for the scheduler and the mailbox. */
+/** Allocates the table of scratch addresses: an entry for each worker, the scheduler and the mailbox. */
 export const planScratch = (arena: Arena, threads: number): number =>
   allocateCleared(arena, (threads + 2) * lineBytes);
 
-/** The fields of a run's plan that place the scratch memory. */
+/** The fields of a run's plan that describe the scratch memory. */
 export type ScratchPlan = {
   /** True to check the kernels' memory bounds: see bounds.ts. */
   readonly check?: boolean;

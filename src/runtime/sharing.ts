@@ -9,7 +9,7 @@ import { hostsOf, type RunPlan } from './plan.ts';
 import type { Sharing } from '../program/program.ts';
 import { openSpaces, type Part, type Spaces } from './spaces.ts';
 
-/** Maximum parts per message. A part is four numbers of up to 5 bytes, so 32 bytes per part leave a third spare. */
+/** Maximum parts per message. A part takes up to 20 bytes (four numbers of 5 bytes); allowing 32 leaves a margin. */
 const partsMax = Math.floor(limits.messageBytesMax / 32);
 
 /** Value of `to` that sends to all other hosts. */
@@ -18,7 +18,7 @@ export const everyone = -1;
 type PushLog = { readonly worker: number; readonly clock: number; readonly used: number };
 
 export type OpenSharing = Sharing & {
-  /** Shares the rows with deltas in a log, after they were folded. */
+  /** Shares the rows that `log` has changed. Call it after the log has been folded. */
   shareFolded(log: DeltaLog): void;
   /** Takes the bytes shared since the last call; with `log`, also the deltas of a push. */
   take(log?: PushLog): readonly (Shared | Passed)[];
@@ -130,7 +130,7 @@ export function openSharing(
       for (const { table, kind, first, count, keys } of log.records(tables)) {
         const { rowBytes = 0, access } = tables[table] ?? {};
         if (access === 'owned' || access === 'none') continue;
-        // Records of entries and spans change one row, `first`.
+        // An `entries` or `span` record changes only the row `first`.
         const run = kind === recordKind.range ? count : 1;
         const listed = kind === recordKind.rows;
         const rows = listed ? arena.i32.subarray(keys / 4, keys / 4 + count) : [first];

@@ -52,7 +52,7 @@ function inSchedule({ workers, scheduler, host }: Surroundings, own: number): Aw
   return host && { rank: host.rank };
 }
 
-/** The thread that worker `own` waits for; the scheduler is not a worker. */
+/** The thread or host that thread `own` waits for. If `own` is not a worker's number, it means the scheduler. */
 export function awaitedBy(around: Surroundings, own: number): Awaited | undefined {
   if (around.scheduled) return inSchedule(around, own);
   const { workers, host } = around;

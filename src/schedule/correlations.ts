@@ -28,8 +28,8 @@ export type Correlations = {
   /** Correlation of a pair: 0 if weaker than the threshold, undefined if unknown. */
   between(j: number, k: number): number | undefined;
   /**
-   * Variables of `list` whose correlation with one of its last `count` variables is unknown, new variables first. All
-   * variables of `list` count as used, so that they keep their slots for longer than others.
+   * Checks the last `count` variables of `list` against all others in it. Returns the variables of the pairs whose
+   * correlation is unknown, new variables first. Marks all of `list` as recently used, which delays their eviction.
    */
   unknown(list: readonly number[], count: number): Int32Array;
   /** Number of new variables at the start of `list`. Every unknown pair contains one of them. */
@@ -139,8 +139,8 @@ function createPairs(slots: number, threshold: number) {
 }
 
 /**
- * Indices into `places` of the variables with an unknown correlation to one of the last `count`, new ones first. A
- * place of −1 is a variable without a slot.
+ * `places` holds each variable's slot, or −1 if it has no slot. Checks the last `count` variables against all others,
+ * and returns the indices of the variables in pairs with an unknown correlation, new variables first.
  */
 function unmet(
   places: readonly number[],

@@ -13,7 +13,7 @@ import type { Correlations } from './correlations.ts';
 
 export type Rejection = {
   readonly variable: number;
-  /** The variable that `variable` is correlated with, and their correlation. */
+  /** The conflicting variable that caused the rejection; `correlation` is the correlation between the two. */
   readonly because: number;
   readonly correlation: number;
   /** Location of the conflicting variable: in the same `phase`, or in an earlier phase that is still in `flight`. */

@@ -59,7 +59,7 @@ export function createOrderPicker(
     },
     take(_, count, inFlight) {
       const taken = new Set<number>();
-      // A variable in flight is being updated: its next turn is in the next round.
+      // Skips a variable in flight: it is already being updated, so it can wait for the next round.
       const add = (variable: number) => {
         if (!inFlight.has(variable)) taken.add(variable);
       };

@@ -47,7 +47,7 @@ function draw(
   if (!(all > 0)) return undefined;
   const point = fineUniform(prng) * all;
   if (point < tree.top) return tree.find(point);
-  // Without η, only rounding errors lead here.
+  // With η = 0, `point` can reach the total weight only through rounding.
   if (eta === 0) return tree.find(tree.top);
   for (;;) {
     const index = prng.below(size);

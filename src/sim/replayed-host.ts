@@ -177,7 +177,7 @@ export class ReplayedHost {
       worker.done = done === true;
       if (worker.done || value?.kind === 'ready') break;
     }
-    // Take the row requests at once: the worker continues before the member handles them, and reuses their memory.
+    // Collect the row requests immediately: the worker may overwrite them before the member handles them.
     this.#opened?.takeWants((want, from) => this.#wants[from]?.push(want));
   }
 

@@ -96,7 +96,7 @@ export class SimulatedHost implements NetworkListener {
     this.plan = takeAll(planRun(arena, program, request, threads, among));
     const clock = time.clockOf(place.rank);
     const host = { arena, control: this.#control, nowMs: () => clock.nowMs() };
-    // As on threads, each actor has its own plan: created tables are added clock by clock.
+    // Each actor gets its own copy of the plan, as on real threads: it adds newly created tables at its own clock.
     const stage = (thread: number, plan = structuredClone(this.plan)): Stage =>
       openStage(options, { ...host, plan }, thread);
     this.#stage = stage(threads + 1, this.plan);
@@ -134,7 +134,7 @@ export class SimulatedHost implements NetworkListener {
     );
     this.#link = link;
     this.#guarded(() => {
-      // An exchange costs simulated threads no time, so every clock is reported at once.
+      // An exchange between hosts costs no thread time in a simulation, so each clock is reported without delay.
       const tuning = { strideMs: 0, ...this.#options.tuning };
       const part = openPart(this.#stage, cluster, network, tuning);
       this.#part = part;

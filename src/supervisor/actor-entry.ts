@@ -7,7 +7,7 @@ import type { Filing, Kept } from '../program/passes.ts';
 import type { Boot } from '../runtime/actor.ts';
 import type { Metering, ThreadMeter } from '../runtime/meter/thread-meter.ts';
 
-/** Posted directly rather than as a comlink reply, because the thread is busy during a run. */
+/** A snapshot or a file request. It is posted directly: the thread is too busy during a run to reply via comlink. */
 export type KeptMessage = { readonly kept: Kept } | { readonly filing: Filing };
 
 /** The first message of the supervisor. */

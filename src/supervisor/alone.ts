@@ -68,8 +68,8 @@ type AloneOptions = Acting & {
 };
 
 /**
- * True if some actor can continue. Calling `until` may transfer part of a long message, which lets another actor
- * transfer the next part, so it is retried as long as there is progress.
+ * True if some actor can continue. `until` is retried as long as it makes progress: one call may transfer only part
+ * of a long message, and so enable another actor to transfer the next part.
  */
 function goesOn(step: Step, { tick }: Control): boolean {
   if (step.kind !== 'wait') return true;
@@ -81,8 +81,8 @@ function goesOn(step: Step, { tick }: Control): boolean {
 }
 
 /**
- * Runs a program to its end, and yields after every round. The host is reset at once, not in the first round, so that a
- * request to end early counts even if it arrives during planning.
+ * Runs a program to its end, and yields after every round. The host is reset by this call, not in the first round:
+ * a later reset would erase a request to end early that arrives during planning.
  */
 export function takeTurns(options: AloneOptions): Generator<void, RunResult> {
   const { arena, threads } = options;

@@ -31,7 +31,8 @@ export class Ending {
     if (asked === undefined || !canEnd) return;
     // The request may have arrived while the run was paused for a checkpoint.
     if (request.goesOn === true) this.#control.askEnd(earlyEnds[asked]);
-    // Or the request ended an earlier run before there was a model, as in a search for the number of clusters.
+    // The request may also have ended an earlier run that left no model, as in a search for the number of clusters.
+    // This run then gets `lastRunMs` before it is asked to end.
     else if (!this.#hasModel) {
       const end = () => this.#control.askEnd(earlyEnds[asked]);
       this.#late = setTimeout(end, limits.lastRunMs).unref();

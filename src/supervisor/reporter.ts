@@ -38,7 +38,7 @@ type Run = {
   readonly counts: boolean;
 };
 
-/** Last values of a counted run. They are still reported during an evaluation, and after the end. */
+/** Final values of the last run with `counts` set. They are still reported during evaluation, and after the end. */
 type Standstill = Pick<HostStatus, 'program' | 'stalenessBound' | 'hostClocks' | 'staleness'> & {
   /** Clocks by thread. */
   readonly clocks: readonly number[];

@@ -61,8 +61,8 @@ async function bringTogether(
 }
 
 /**
- * Shared arrays for the parts from which a run continues, so that its threads need no copies. Every rest reuses them: V8
- * frees shared buffers too late.
+ * Allocates the arrays for the state that a run continues from. They are shared, so threads need no copies. They are
+ * reused at every rest, because V8 is slow to free shared buffers.
  */
 function openRooms() {
   const rooms = new Map<string, Uint8Array>();

@@ -24,7 +24,7 @@ export function startable<T>(name: string, start: () => T): T {
 
 /** `error`: the error that Node reports; `name`: name of the thread for users. */
 export function threadFault(error: unknown, name: string, clock: number): Fault {
-  // A program may throw anything outside its functions, not only errors.
+  // `error` may be any value: code outside a program's functions can throw something other than an Error.
   const { message } = toFault(error);
   const code = (error as { code?: string } | null)?.code;
   if (isRefusal(error)) return refused(message, name);

@@ -3,7 +3,7 @@
 const blockBytes = 64;
 const lengthBytes = 8;
 
-/** The first 32 bits of the fractional parts of the roots of the first 64 primes. */
+/** SHA-256's constants: for each of the first 64 primes, the first 32 fractional bits of `root(prime)`. */
 function fractions(root: (prime: number) => number): Uint32Array {
   const primes: number[] = [];
   for (let n = 2; primes.length < 64; n++) if (primes.every((p) => n % p !== 0)) primes.push(n);

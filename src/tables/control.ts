@@ -24,7 +24,7 @@ const activities = Object.keys(activity) as Activity[];
 /** Thrown through an actor's loop when the run was stopped; never reaches a user. */
 export class Stopped extends Error {}
 
-/** Index of a word of the control page: each actor or table has a cache line of its own, from `line` on. */
+/** Index of a control word of actor or table `number`. Each has its own cache line; number 0 has line `line`. */
 const word = (line: number, number: number, cell = 0) => controlIndex(line + number, cell);
 
 const [stopCell, tickCell] = [controlIndex(controlLine.stop), controlIndex(controlLine.tick)];
@@ -54,7 +54,7 @@ function reset(i32: Int32Array): void {
   for (const cell of [attendedCell, toldCell, dueCell]) clear(cell);
 }
 
-/** The stop word, and the waits that it ends. */
+/** The run's stop flag, and blocking waits that end when it is set. */
 function openWaits(i32: Int32Array, workers: number) {
   // Spin only if a core remains free for the scheduler.
   const spins = workers > 1 && workers < usableCores() ? limits.gateSpins : 0;
@@ -87,7 +87,7 @@ function openWaits(i32: Int32Array, workers: number) {
       Atomics.compareExchange(i32, stopCell, stopReason.none, stopReason[reason]);
       wake();
     },
-    /** The futex that every change bumps. */
+    /** A futex counter that is incremented at every change. */
     tick: { now: () => Atomics.load(i32, tickCell) },
     /** Blocks the calling thread while `cell` is still `seen`, but only for a short time. */
     sleep(cell: number, seen: number): void {
@@ -140,11 +140,14 @@ function openEnding(i32: Int32Array, wake: () => void) {
 function openCalls(i32: Int32Array, callMailbox: () => void) {
   const { clocks } = controlLine;
   return {
-    /** The futex that every call bumps. */
+    /** A futex counter that is incremented at every wake-up call. */
     calls: { cell: callCell, now: () => Atomics.load(i32, callCell) },
     /** The mailbox answers calls from now on. */
     attend: () => void Atomics.store(i32, attendedCell, 1),
-    /** `told`: last clock sent to other hosts. Workers wake the mailbox from clock `due` on, and before they wait. */
+    /**
+     * `told`: the last clock sent to other hosts. A worker wakes the mailbox once it has reached clock `due`, and also
+     * before it waits.
+     */
     setDue(told: number, due: number): void {
       Atomics.store(i32, toldCell, told);
       Atomics.store(i32, dueCell, due);
@@ -194,7 +197,7 @@ function openClocks(i32: Int32Array, workers: number, { wake, wakeWorkers, callM
       Atomics.store(i32, word(pushed, worker), pushes);
       wake();
     },
-    /** Publishes that `worker` has written deltas in `clock`, before its push counts as done. */
+    /** Publishes that `worker` has written deltas in `clock`. Call it before marking the push as done. */
     setLogged: (worker: number, clock: number) =>
       void Atomics.store(i32, word(pushed, worker, 1), clock + 1),
     /** True if no worker wrote deltas in `clock`. All workers must have pushed it. */

@@ -8,7 +8,7 @@ import { reduceRecord } from './reduce.ts';
 import { mergeSparseRow } from './sparse-rows.ts';
 import type { TablePlan, FoldPlace, RowRange } from './types.ts';
 
-/** Part `index` of `of`: the rows from rows·index/of up to rows·(index + 1)/of. */
+/** One slice of a table's rows, cut into `of` even slices: from rows·index/of up to rows·(index + 1)/of. */
 type Share = { readonly index: number; readonly of: number };
 
 export const wholeTable: Share = { index: 0, of: 1 };

@@ -43,8 +43,8 @@ const missingClocksMax = 8;
 
 /**
  * Default policy of the library's models on several hosts. An exchange between hosts takes as long as several clocks,
- * so each exchange covers several clocks. With more hosts a read misses more updates, so the staleness is lowered.
- * This keeps objectives as good as with staleness 1.
+ * so reads may be several clocks stale. With more hosts, each stale clock hides more updates, so the staleness is
+ * lowered as hosts are added. This keeps objectives as good as with staleness 1.
  */
 export function policyOfHosts({ consistency, staleness }: Policy, hosts: number): Policy {
   const isLoose = consistency === 'essp' || consistency === 'ssp';

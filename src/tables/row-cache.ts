@@ -55,7 +55,7 @@ function openHand({ i32, u8 }: Arena, cache: CachePlan, marks: CacheMarks) {
   const isPinned = (slot: number, row: number) =>
     Atomics.load(i32, word(slot, 1)) > 0 || u8[marks.touched + row] !== 0;
 
-  /** Evicts a row. If its owner sends updates of it, the row is listed in `gone`, so that the owner is told to stop. */
+  /** Evicts a row. A row that receives updates is listed in `gone`, so that its owner is told to stop sending them. */
   const giveUp = (row: number): void => {
     i32[map / 4 + row] = 0;
     if (i32[clockOf(row)] === 0) return;

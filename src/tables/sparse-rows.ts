@@ -36,7 +36,7 @@ export function rankEntries(entries: Entries): Entries {
   return { columns: pick(columns) as Int32Array, values: pick(values) };
 }
 
-/** Adds a sparse delta to its row. Returns −1, or the row if a sum is not finite. */
+/** Adds a sparse delta to its row. Returns −1 on success, or the row's number if a sum is not finite. */
 export function mergeSparseRow(place: FoldPlace, table: TablePlan, record: DeltaRecord): number {
   const { arena, kernels } = place;
   const row = sparseRow(arena, table, record.first);

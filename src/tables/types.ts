@@ -105,8 +105,8 @@ export type CachePlan = {
  * - `replace`: the sum of a clock's deltas replaces the whole table: rows without deltas become 0. For programs
  *   without `schedule` whose tables all have staleness 0. A clock that changes nothing leaves the table as it is.
  *
- * Each row of each inc is reduced as one delta. Unless the run is bulk-synchronous, incs from another host arrive
- * summed: one delta per row and send. A row of zeros is skipped.
+ * Each row of each inc is reduced as one delta. Unless the run is bulk-synchronous, another host sums its incs
+ * before sending them, so each batch has one delta per row. A row of zeros is skipped.
  */
 export type Reducer =
   | 'nonnegative'

@@ -44,8 +44,8 @@ export type TableView = {
   inc(row: number, delta: ArrayLike<number>): void;
   incSparse(row: number, columns: ArrayLike<number>, values: ArrayLike<number>): void;
   /**
-   * Adds values[i] to column columns[i] of a dense row. Only these are logged and sent, 8 bytes each. A column that
-   * is named twice gets the sum of both. @throws ERR_PROGRAM for a row or column that the table does not have,
+   * Adds values[i] to column columns[i] of a dense row. Only these entries are logged and sent, 8 bytes each. A
+   * repeated column gets the sum of its values. @throws ERR_PROGRAM for a row or column that the table does not have,
    * ERR_LIMIT when the log is full
    */
   incColumns(row: number, columns: ArrayLike<number>, values: ArrayLike<number>): void;

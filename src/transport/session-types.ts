@@ -9,7 +9,7 @@ export type SessionConfig = {
   readonly peer: number;
   /** Address of the peer, for messages. */
   readonly peerHost?: string;
-  /** Start times that identify both ends. A restarted rank has a greater incarnation. */
+  /** An incarnation identifies a process by its start time, so a restarted rank has a greater one. */
   readonly incarnation: number;
   readonly peerIncarnation: number;
   /** True if this end opens connections: it asks for them with `connect`. */

@@ -123,7 +123,7 @@ export class Session {
     }
   }
 
-  /** One end has closed the session. The peer may still need the acknowledgement of its goodbye. */
+  /** Handles input after the session has ended. The peer may still need the acknowledgement of its goodbye. */
   #stepEnded(input: SessionInput): void {
     if (input.kind === 'consumed') this.#window.consumed(input.bytes);
     if (input.kind === 'close' && this.#phase === 'left') this.#end('closed');
@@ -324,14 +324,14 @@ export class Session {
 
   #onTick(sinceMs: number): void {
     const { heartbeatMs, silenceMs, peerTimeoutMs, resendMs } = this.#config;
-    // If this process itself was frozen, do not count that time as the peer's silence: its bytes are waiting in the
-    // socket buffer. For the same reason, do not count it against the acknowledgement of the goodbye.
+    // If this process was frozen, the peer's bytes may be waiting unread in the socket buffer. So the frozen time
+    // counts neither as the peer's silence nor towards the timeout for acknowledging the goodbye.
     if (sinceMs > silenceMs) {
       this.#heardAtMs = Math.min(this.#nowMs, this.#heardAtMs + sinceMs);
       this.#progressAtMs = Math.min(this.#nowMs, this.#progressAtMs + sinceMs);
     }
     const silentMs = this.#nowMs - this.#heardAtMs;
-    // Not treated as a lost peer: it may have received everything, and left before it could acknowledge.
+    // A timeout while closing does not mean a lost peer: it may have received everything and left without an ack.
     if (this.#closing && this.#nowMs - this.#progressAtMs >= this.#config.closeMs)
       return this.#end('closed');
     if (silentMs >= peerTimeoutMs) return this.#lose(this.#silence(silentMs));

@@ -24,7 +24,7 @@ const buffer = arrays.length;
 
 const codec = new ExtensionCodec();
 const options = { extensionCodec: codec, ignoreUndefined: true };
-/** A field that is `undefined` is left out, which reads the same after decoding. */
+/** The encoder omits `undefined` fields: reading a missing field gives `undefined` anyway. */
 export const valueEncoder = () => new Encoder(options);
 export const valueDecoder = () => new Decoder(options);
 

@@ -1,5 +1,5 @@
 // Adapts kernel modules from other compilers. Every thread instantiates a module over one shared memory, so the module
-// must have no mutable state. If it differs only in how it gets its memory, it is rewritten to the last of these forms:
+// must have no mutable state. The first two of these memory declarations are rewritten to the third:
 //
 //   (memory 2)                                      a memory of its own
 //   (import "env" "memory" (memory 2))              an imported memory that is not shared

@@ -128,7 +128,7 @@ export function linesOf(sections: Sections, codeBytes: number): readonly LineRow
     rows.push(...(unit ? own.map((row) => ownRow(row, head.names, unit)) : own));
     reader.at = end;
   }
-  // If one function ends where the next one begins, the line of the next one counts.
+  // If a function ends at the address where the next begins, that address gets the next function's line.
   const places = new Map<number, LineRow>();
   for (const row of rows) {
     if (row.at > 0 && row.at <= codeBytes && (row.line > 0 || !places.has(row.at))) {

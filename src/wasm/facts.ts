@@ -3,7 +3,7 @@ import type { Instruction } from './module.ts';
 import type { Placed } from './sites.ts';
 import type { Event } from './trace.ts';
 
-/** The minimum work that the result of a call, or of a step, requires. */
+/** The minimum work needed to compute the result of a call or a step. */
 export type Work = {
   /** Bytes read plus bytes written; repeated accesses count once. */
   readonly bytes: number;
@@ -42,12 +42,12 @@ export type Access = {
   /** Stride in bytes, if it is mostly constant. */
   readonly distance: number | undefined;
   /**
-   * Shift in bytes, if each pass of the loop repeats the previous pass's random addresses with a small shift.
+   * Set if each pass of the loop revisits the previous pass's random addresses at a small offset: that offset in bytes.
    */
   readonly beside?: number | undefined;
 };
 
-/** The first write outside all arrays, or else the first such read, and its distance from the nearest array. */
+/** The first out-of-bounds write (without one, the first such read), and its distance from the nearest array. */
 export type Outside = Pick<Access, 'site' | 'bytes' | 'writes'> & {
   readonly region: Region;
   readonly by: number;

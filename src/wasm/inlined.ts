@@ -1,5 +1,5 @@
 // Reads inlined calls from DWARF 4 (sections 2.17 and 3.3.8), as Rust writes it. A loop `for i in 0..n` is inlined code
-// of Rust's library; these calls attribute it to the line of the kernel that contains the loop.
+// from Rust's library. The call sites map such code back to the kernel's own source line.
 import { Reader } from './bytes.ts';
 import { fixed, valueIn, type Sections } from './dwarf-values.ts';
 

@@ -19,7 +19,7 @@ export type Recorded = {
   /** The instrumented kernel: it gives the same results, and is several times slower. */
   readonly call: Call;
   /**
-   * Work of the last call on the data between two addresses. Only the latest records are kept: `share` is the fraction
+   * Work that the last call did on the data in [from, to). Only the latest records are kept: `share` is the fraction
    * of the call that they cover. `cacheBytes`: see facts.ts.
    */
   readonly workIn: (data: {

@@ -54,7 +54,7 @@ function endingOf({ run: { end, at }, goesOn }: Logged): string {
   return done.converged === null ? 'done' : done.converged ? 'converged' : 'did not converge';
 }
 
-/** Time that each run took to reach the best value that all runs have reached. */
+/** Time that each run took to reach a common target: the best value that every run has reached. */
 function timeRow(runs: readonly Logged[]): readonly Row[] {
   const named = runs.map(({ run }, i) => ({ name: `${i}`, run }));
   const metric = commonMetric(named);

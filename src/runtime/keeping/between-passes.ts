@@ -82,7 +82,8 @@ export function openPassKeeping(stage: Stage) {
   const others = Array.from({ length: workers - 1 }, (_, i) => i + 1);
   return {
     /**
-     * Workers announce their clock only after the state is restored: other hosts send updates once all have done so.
+     * Restores the state. The first worker announces its clock only afterwards, because other hosts start to send
+     * updates as soon as all workers have announced theirs.
      */
     *restore(): Generator<Step, void> {
       if (thread > 0) {

@@ -91,7 +91,7 @@ export function placesOf(plan: RunPlan): Places {
 }
 
 /**
- * Copies the first bytes of the named parts, each to the array that `roomFor` returns.
+ * Copies the first `parts[name]` bytes of each named part into the array that `roomFor` returns.
  * @throws ERR_PROGRAM for parts that the run does not have
  */
 export function copyParts(
@@ -127,7 +127,7 @@ export function unfit({ hosts }: Kept, { cluster }: Pick<RunPlan, 'cluster'>): S
   );
 }
 
-/** Name of a part that each host has for itself; the part of rank 0 keeps its plain name. */
+/** Name under which a per-host part is saved. The rank is appended, except for rank 0. */
 export const ownName = (name: string, rank: number): string =>
   rank === 0 ? name : `${name} (rank ${rank})`;
 

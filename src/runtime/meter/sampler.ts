@@ -92,8 +92,8 @@ export function openSampler({
   };
   return {
     passed({ nowMs, kernelMs }, what) {
-      // Skips reports within passMsMin of the last one. Long activities are skipped less often than short ones, so
-      // each gets its share of the time.
+      // Records at most one report per passMsMin. This acts like sampling: a longer activity is more likely to be
+      // recorded, so on average each activity gets its true share of the time.
       if (profiler !== undefined || nowMs < last.nowMs + passMsMin) return;
       const now = { nowMs, kernelMs, idleMs: idleMs() };
       const restedMs = now.idleMs - last.idleMs;

@@ -33,7 +33,7 @@ export type Metering = ThreadName & {
   readonly opened: SharedArrayBuffer;
 };
 
-/** Instrumented versions of what an actor uses during a run. */
+/** An actor's instrumented control, and its hook for the meter. */
 export type Followed = {
   readonly control: Control;
   /** The mailbox calls this to report which other host this host is waiting for. */
@@ -107,7 +107,7 @@ export function answerMeter(metering: Metering): ThreadMeter {
   const meter = openThreadMeter(metering.role === 'loader' ? { ...metering, number } : metering);
   const channel = new BroadcastChannel(metering.channel);
   channel.onmessage = () => {
-    // Opened only to answer, so that this thread does not receive the answers of other threads.
+    // The channel is open only while replying. Otherwise this thread would receive the other threads' replies.
     const answers = new BroadcastChannel(answersOf(metering.channel));
     answers.postMessage(meter.end());
     answers.close();
@@ -196,7 +196,7 @@ function followActivities(
     ...control,
     setActivity(actor, now) {
       control.setActivity(actor, now);
-      // A condition that is true at once is not a wait.
+      // Waits are recorded by `waitUntil` instead, and only if its condition is not already true.
       if (causes[now] !== 'waiting') step(causes[now]);
     },
     waitUntil(ready) {
@@ -255,7 +255,7 @@ export function openThreadMeter(metering: Omit<Metering, 'channel' | 'opened'>):
         return await task();
       } finally {
         enter(natures[role]);
-        // Gives the sampler a chance to start before the run begins: in the run, other threads would wait for it.
+        // Lets the sampler start before the run. During the run, its slow start would hold up other threads.
         setTimeout(lane.rest, restMs).unref();
       }
     },

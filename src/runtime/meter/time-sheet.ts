@@ -3,7 +3,7 @@
 import type { Cause, ThreadProfile } from './thread-profile.ts';
 import { others } from './whom.ts';
 
-/** Time that only samples reveal: the thread was idle, or its garbage was collected. */
+/** An interval of idling or garbage collection. Only the profiler's samples show these intervals. */
 export type Pause = {
   readonly cause: 'idle' | 'collecting';
   readonly atMs: number;
@@ -13,7 +13,7 @@ export type Pause = {
 /** The lock that threads take in turn to add to tables. */
 export const tableLock = 'the lock of the tables';
 
-/** A wait that is long enough to be seen between two samples. */
+/** A wait that is long enough to show up in the profiler's samples. */
 export type Wait = { readonly fromMs: number; readonly toMs: number; readonly whom: string };
 
 /** A moment: the time, and the milliseconds that the thread has spent in kernels by then. */

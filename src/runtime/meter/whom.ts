@@ -13,7 +13,7 @@ function textOf(awaited: Awaited | undefined): string {
   return 'rank' in awaited ? `rank ${awaited.rank}` : `worker ${awaited.worker}`;
 }
 
-/** `own`: the actor's thread; the scheduler's thread follows the workers' threads. */
+/** `own`: the thread number of the waiting actor. The scheduler is numbered after the workers. */
 export function whomFor(control: Control, plan: RunPlan, own: number): string {
   const { cluster, scheduled, workers: count, scheduler: seat } = plan;
   const stateOf = (thread: number): ThreadState => ({

@@ -11,7 +11,7 @@ export type TapeEntry = { readonly kind: TapeKind; readonly operand: number };
 
 export type MailboxTape = {
   write(kind: TapeKind, operand: number): void;
-  /** Returns a function that removes everything written since this call: for an input that had no effect. */
+  /** Returns a function that rolls the tape back to this point. Used to drop an input that had no effect. */
   mark(): () => void;
   bytes(): Uint8Array;
 };

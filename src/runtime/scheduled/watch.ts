@@ -13,7 +13,7 @@ export type Watch = Pick<ScheduleContext<unknown, unknown>, 'began' | 'ended'> &
 const numbers = (values: ArrayLike<number> | undefined) =>
   Array.from(values ?? []).slice(0, limits.schedulePickedShown);
 
-/** `context` is a function, as the context does not exist yet when this is opened. */
+/** `context` is a getter, because the watch is opened before the schedule's context exists. */
 export function openWatch(
   { events, nowMs, plan, program }: Stage,
   context: () => ScheduleContext<unknown, unknown>,

@@ -42,7 +42,7 @@ function boxOf({ name, at, role }: InspectedColumn, task: Task): HTMLElement | s
   return h('td', {}, box);
 }
 
-/** Shows the choice of the column to predict, the choice of columns to learn from, and how columns are read. */
+/** Shows the selectors for the target column and the input columns, and how each column is read. */
 function showTable({ rows, columns = [] }: Inspection, task: Task): void {
   const select = h('select', { id: 'label', autocomplete: 'off' });
   for (const { name, at, role } of columns) {

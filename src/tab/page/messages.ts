@@ -29,7 +29,7 @@ export type Outcome = {
   readonly bars: readonly [model: number, guess: number];
   /** Precision and recall of the class of interest. */
   readonly finds: string | undefined;
-  /** Reasons not to trust the quality, as sentences. */
+  /** Warnings that the measured quality may be misleading, as sentences. */
   readonly doubts: readonly string[];
   /** The model is no better than the plain guess. */
   readonly isGuess: boolean;

@@ -1,4 +1,4 @@
-// Learns to fill in a column of a table, like `perpetuum train auto`, and describes the model. Runs in a worker.
+// Learns to predict a column of a table, like `perpetuum train auto`, and describes the model. Runs in a worker.
 import { checkCount } from '../../api/given.ts';
 import { threadsOfProgram } from '../../api/shared-hosts.ts';
 import { assert } from '../../base/assert.ts';

@@ -67,7 +67,7 @@ function addSparse(place: FoldPlace, staged: Staged, clock: number): void {
   }
 }
 
-/** Returns −1, or the row that is not finite. */
+/** Adds a `range` section to its table. Returns −1 on success, or the number of a row that is not finite. */
 function addRange({ kernels }: FoldPlace, { section, table, values }: Staged): number {
   const { first, count } = section;
   const { rowBytes, columns, type } = table;

@@ -47,7 +47,10 @@ export function accumulate(
   }
 }
 
-/** Yields the rows of `range` whose mark is `wanted` (0: any mark), in lists of at most `listRows` at `touched`. */
+/**
+ * Yields the rows of `range` whose mark equals `wanted`; 0 matches any mark. The row numbers are written to the scratch
+ * list `touched`, at most `listRows` at a time.
+ */
 export function* markedRows(
   place: FoldPlace,
   marks: number,
@@ -80,8 +83,8 @@ export function takeTouched(place: FoldPlace, marks: number, range: RowRange): I
 
 export type Cut = {
   /**
-   * f16 and bf16 round the values. The rounding error stays in the accumulator until the row has new deltas, or until a
-   * cut with `full`. So the last cut of a run must use `full`. Integers are not rounded.
+   * f16 and bf16 round the values. The rounding error stays in the accumulator until the row has new deltas, or until
+   * deltas are taken with `full`. So a run must take its last deltas with `full`. Integers are not rounded.
    */
   readonly encoding: Encoding;
   /** Approximate limit on the bytes taken. At least one row is taken; the rest stay marked. */
@@ -101,7 +104,7 @@ function shuffle(rows: Int32Array, prng: Prng): void {
   }
 }
 
-/** Importance of a sparse row's delta: Σ|δ| over Σ|v|. */
+/** Importance of a sparse row's delta: the delta's L1 norm divided by the row's L1 norm. */
 function sparseImportance({ arena }: FoldPlace, table: TablePlan, deltas: TablePlan, row: number) {
   const words = table.type === 'f32' ? arena.f32 : arena.i32;
   const size = (of: TablePlan) => {

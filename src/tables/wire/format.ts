@@ -64,7 +64,7 @@ export function sectionsOf(payload: Uint8Array): Section[] {
   return sections;
 }
 
-/** Bytes of the row and column numbers in a body, and the number of values behind them. */
+/** Two sizes of a section's body: the bytes of its keys (row and column numbers), and the count of its values. */
 function sizesOf({ kind, first, count }: Section, columns: number) {
   if (kind === sectionKind.entries) return { keyBytes: 8 * count + 4 * first, values: first };
   if (kind === sectionKind.part) return { keyBytes: 4, values: count };

@@ -1,5 +1,5 @@
-// Packs rows into payloads: values from a table, deltas from an accumulator (which removes them), or a record of a
-// delta log. Every row gets the form with the fewest bytes: see rows_plan.
+// Packs rows into payloads: values from a table, deltas from an accumulator, or a record of a delta log. Packing
+// removes the deltas from the accumulator. Every row gets the form with the fewest bytes: see rows_plan.
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
@@ -17,7 +17,7 @@ export type Source = {
   /** The table's plan, with `at` pointing at the rows to pack. */
   readonly table: TablePlan;
   readonly encoding: number;
-  /** Sets packed rows to 0, or to their rounding errors. */
+  /** If true, packed rows are zeroed in the source. With a rounding encoding, they keep the rounding error. */
   readonly take: boolean;
   /** Leaves out rows without entries. */
   readonly skip: boolean;

@@ -44,13 +44,13 @@ function setSection(place: FoldPlace, staged: Staged, clock: number): void {
       break;
     }
     default:
-      // Integer instructions store the bits of f32 values unchanged.
+      // The kernel's integer mode also serves f32 tables: it stores the bits unchanged.
       kernels.entries_add(0, 1, count, rowBytes, keys, counts, columns, values, at);
   }
 }
 
 type Own = {
-  /** Checked payloads of own deltas that were sent and are not in the values yet, oldest first. */
+  /** This host's sent deltas that the owner's values do not include yet, as checked payloads, oldest first. */
   readonly replay: readonly Uint8Array[];
   /** The accumulators by table; undefined for a table without one. */
   readonly accumulators: readonly (TablePlan | undefined)[];

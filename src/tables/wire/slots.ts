@@ -138,7 +138,7 @@ function eachRow(
     const at = values + 4 * (kind === sectionKind.entries ? from : i * width);
     act(row, (target, add) => {
       if (kind === sectionKind.entries) {
-        // Integer instructions store the bits of f32 values unchanged.
+        // To overwrite f32 values, the kernel's integer mode is used: it stores the bits unchanged.
         return kernels.entries_add(
           add ? isFloat : 0,
           add ? 0 : 1,

@@ -1,4 +1,4 @@
-// Packs values of rows, and the unchanged deltas of one log.
+// Packs payloads from the current values of rows, or from the records of one delta log, without merging them.
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
 import { recordKind, type DeltaLog, type DeltaRecord } from '../delta-log.ts';
@@ -185,7 +185,7 @@ function packRangeRecord(
   packRange(writer, { ...source, marks: undefined }, Math.max(first, range.first), last);
 }
 
-/** False if the record changes no row of `range`. A list of rows is not searched. */
+/** True if the record may change a row of `range`. Always true for a `rows` record: its list is not searched. */
 function mayChange({ kind, first, count }: DeltaRecord, range: RowRange): boolean {
   const last = first + (kind === recordKind.range ? count : 1);
   return kind === recordKind.rows || (first < range.last && last > range.first);

@@ -1,4 +1,4 @@
-// The mesh: every host connected to every other, by TCP under sessions. This is the real Network.
+// The mesh: every host is connected to every other by a session over TCP. This is the production Network.
 //
 //   1. Every rank listens on a port (door.ts). Ranks 1… connect to rank 0, which waits for all of them
 //      (rendezvous) and then tells every rank the addresses of all.
@@ -34,7 +34,7 @@ export type MeshOptions = Shared & {
   readonly version: string;
   readonly log: (text: string) => void;
   readonly joinTimeoutMs?: number;
-  /** Settings of sessions that differ from the limits; the same on all hosts. */
+  /** Overrides of the default session settings. They must be the same on all hosts. */
   readonly session?: Partial<typeof sessionDefaults | SessionConfig>;
 };
 
@@ -180,7 +180,7 @@ async function enter({ options, key, self, door, repeats }: Joining): Promise<To
         const next = `\n${host} cannot be resolved: give rank 0 a name or an address that all hosts know`;
         throw new SystemError('ERR_PEER_LOST', `${what}${isUnknown ? next : ''}`);
       }
-      // At first it is normal that rank 0 is not listening yet.
+      // Early failures are not logged: rank 0 may simply not be listening yet.
       if (nowMs() - beganMs >= limits.reconnectMaxMs) repeats.say(what);
       await new Promise((resolve) => setTimeout(resolve, pauseMs));
       pauseMs = Math.min(2 * pauseMs, limits.reconnectMaxMs);

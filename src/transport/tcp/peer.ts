@@ -116,7 +116,7 @@ export class Peer {
       },
     });
     this.#step({ kind: 'connected' });
-    // Tests whether this end can reach the peer's port at all: behind a gateway it would always look closed.
+    // Probes the port once while the peer is known to be alive: behind a gateway, the port always looks closed.
     if (this.#connections === 1 && !this.#options.config.connects) this.#knock();
   }
 

@@ -100,7 +100,7 @@ function scalesOf(
   };
 }
 
-/** Labels at the ends of curves. Of overlapping labels only the first is drawn; `warm` curves take precedence. */
+/** Labels at the ends of curves. If labels overlap, only the first is drawn; `warm` curves take precedence. */
 function namesOf(curves: readonly Curve[], placeOf: (point: Point) => Point): readonly string[] {
   const taken: { readonly x: number; readonly y: number; readonly width: number }[] = [];
   const warmFirst = [...curves].sort((a, b) => Number(b.ink === 'warm') - Number(a.ink === 'warm'));

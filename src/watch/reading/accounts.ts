@@ -109,7 +109,7 @@ export class Accounts {
       const waited = Math.min(ms, worker.waitedMs - (last?.waitedMs ?? 0));
       account.time += ms;
       account.waited += waited;
-      // Each program of a model begins at clock 0.
+      // A model may run several programs, each from clock 0. So a clock that went back is counted from 0.
       account.clocks += worker.clock - (last && last.clock <= worker.clock ? last.clock : 0);
       if (worker.doing === 'fold') account.folded += ms - waited;
       if (worker.doing === 'idle') account.idle += ms - waited;

@@ -39,7 +39,10 @@ export const rowsOf = (runs: readonly ReadonlyMap<string, string>[]): readonly R
 export const differing = (runs: readonly ReadonlyMap<string, string>[]): readonly Row[] =>
   rowsOf(runs).filter(({ values }) => new Set(values).size > 1);
 
-/** Settings that differ. A missing option shows as `default`; if the runs' models differ, its row is left out. */
+/**
+ * Settings that differ between the runs. An option that a run did not set shows as `default`. If the runs use
+ * different models, only the settings that all runs have are compared.
+ */
 export function differencesOf(runs: readonly Named[]) {
   const all = runs.map(({ run }) => settingsOf(run.begin));
   const isOneModel = new Set(all.map((own) => own.get('model'))).size === 1;
@@ -60,7 +63,7 @@ export function commonMetric(runs: readonly Named[]): string | undefined {
 /** Options that change the terms of an objective, so that its values cannot be compared. */
 const penalties = /^(lambda|alpha|l1|l2|ridge|mixing|weight-?decay)/i;
 
-/** End of the first clock: the time before it, for starting and loading, is not compared. */
+/** Time at which the first clock ended. Comparisons start here, to leave out start-up and loading. */
 export const beganAt = ({ steps }: Run): number => steps[0]?.at ?? 0;
 
 /** A quality metric that all runs' models have. */
@@ -121,7 +124,7 @@ export function comparisonOf(runs: readonly Named[]): Sentence {
     .map(({ name, run, at }) => ({ name, seconds: at - beganAt(run) }))
     .sort((a, b) => a.seconds - b.seconds);
   const [first, second] = arrivals as [(typeof arrivals)[0], (typeof arrivals)[0]];
-  // Adding 0.1 s to both discounts differences below a tenth of a second, which are noise.
+  // Differences below 0.1 s are noise. Both times are padded by 0.1 s, so that such noise cannot inflate the ratio.
   const times = (second.seconds + 0.1) / (first.seconds + 0.1);
   const goal = `${metricName(metric)} ${short(found.value)}`;
   const name = { text: first.name, tone: 'good' } as const;

@@ -39,7 +39,7 @@ function workersOf({ accounts: { all }, hosts }: Run): readonly Party[] {
   });
 }
 
-/** The `most` parties with the longest work per clock, in order of number. Empty before the first clock ends. */
+/** The slowest hosts or workers by time per clock: up to `most`, in index order. Empty until a clock has ended. */
 export function partiesOf(run: Run, each: 'host' | 'worker', most: number) {
   const all = each === 'host' ? hostsOf(run) : workersOf(run);
   const begun = all.some(({ account }) => account.clocks > 0);

@@ -108,7 +108,7 @@ function slopeOf(points: readonly Point[]): readonly [slope: number, error: numb
   return [slope, Math.sqrt(rest / (n - 2) / xx)];
 }
 
-/** Change between two points, as a share of the value, per step. */
+/** Relative change per step between two points. */
 function rateOf([x0, y0]: Point, [x1, y1]: Point): number {
   if (y0 * y1 > 0) return Math.abs((y1 / y0) ** (1 / (x1 - x0)) - 1);
   return Math.abs(y1 - y0) / (x1 - x0) / (Math.abs(y1) || 1);

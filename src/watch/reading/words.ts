@@ -9,7 +9,7 @@ export function short(value: number): string {
   const size = Math.abs(value);
   if (size === 0) return '0';
   if (size < 1e-4) return value.toExponential(1).replace('-', '−');
-  // 999.7 is rounded to three digits, and so becomes 1,000.
+  // Round before comparing with 1000: at three digits, 999.7 becomes 1,000.
   const digits = size >= 100 || size < 0.01 ? 3 : 4;
   if (Number(size.toPrecision(digits)) >= 1000) {
     return Math.round(Number(value.toPrecision(4)))

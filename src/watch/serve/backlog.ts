@@ -69,7 +69,7 @@ export class Pending {
   }
 
   add(line: LogLine, text: string): void {
-    // Counts are totals, so the latest status is enough.
+    // A status holds cumulative counts, so a host's latest status replaces its earlier one.
     const key = line.kind === 'status' ? keyOf(line) : (this.#count += 1);
     this.#characters += text.length - (this.#texts.get(key)?.length ?? 0);
     this.#texts.delete(key);

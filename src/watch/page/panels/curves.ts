@@ -83,7 +83,7 @@ export const memoryPanel = () =>
     };
   });
 
-/** Priorities of the variables that a dynamic schedule picks over time, and the share that it rejects. */
+/** A dynamic schedule over time: the priorities of the picked variables, and the share of rejected candidates. */
 export const schedulePanel = () =>
   curvesPanel('Schedule', 'Priorities of picked variables', ({ phases }) => {
     const told = phases.filter(({ priorities }) => priorities.length > 0);

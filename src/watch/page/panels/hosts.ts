@@ -37,12 +37,12 @@ function row({ name, host, account, clock, isSlow }: Party): HTMLElement {
   return made;
 }
 
-/** Maximum rows and columns of the wait matrix. It shows the parties with the most waiting. */
+/** Maximum rows and columns of the wait matrix. Only the hosts or workers most involved in waits are shown. */
 const waitingMost = 8;
 /** Smallest share of the time that is shown. */
 const least = 0.005;
 
-/** Parties, ordered by the total time that they waited and were waited for, the largest first. */
+/** Hosts or workers, ordered by the time that they waited plus the time that others waited for them, largest first. */
 function involvedIn({ parties }: Accounts): readonly Target[] {
   const targets = new Set<Target>(parties.flatMap(([party, { seen }]) => [party, ...seen.keys()]));
   const all = [...targets].map((target) => {
