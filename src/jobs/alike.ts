@@ -13,8 +13,8 @@ type Trained = { readonly model: Pick<LooseModel, 'purpose'>; readonly data: Dat
 const rowsMin = 10;
 
 /**
- * True if columns with more variance should count more. For distances, this holds for pixels. For weights learnt from
- * few rows, it holds if the columns share one unit: nearly constant columns are then noise.
+ * True if the columns should stay unscaled. A model of distances keeps pixels unscaled. A model with few rows per
+ * column keeps columns of one unit unscaled: nearly constant columns are then noise, which scaling would amplify.
  */
 async function isSizeTold(
   session: Session,

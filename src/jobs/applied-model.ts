@@ -35,7 +35,7 @@ export const withModel = <T>(
     return use({ ...opened, host, session });
   });
 
-/** The error for a model that a command does not support. `can` selects those it supports. `other`: advice. */
+/** The error for a model that a command does not support. `can` tests for support. `other`: advice to append. */
 export async function notAble(
   directory: string,
   { model }: TrainedModel,

@@ -72,7 +72,7 @@ async function readEither(
     place.arena.release(mark);
     return loadSamples(paths, { ...options, labels, kindOf }, place);
   };
-  // In a folder data set, names count as numeric labels only if the options say so.
+  // `folders`: whether a folder data set may be read again. After a failed read it may not: the error stands.
   const canRepeat = (folders = false) => canReadAgain(paths, { ...options, folders }, place.world);
   let refused: SystemError | undefined;
   let rows = 0;

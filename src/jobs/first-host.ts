@@ -5,14 +5,14 @@ import type { World } from '../base/world.ts';
 import type { JobHost } from '../supervisor/host.ts';
 import type { JobHooks, TrainDone } from './job.ts';
 
-/** A broadcast of rank `from`. A lost host or the end of the job leaves it without an answer, which is no error. */
+/** Broadcasts the request of rank `from` to end early. Resolves to undefined if a host is lost or the job ends. */
 const endOf = (world: World, from: number, bytes: Uint8Array) =>
   world.allGather(`end of ${from}`, bytes, { from }).catch(() => undefined);
 
 /** Makes a request to end early reach rank 0's runs, whichever host gets it. */
 function relayEnds(host: JobHost, world: World, hooks: JobHooks): void {
   hooks.onEndable?.((by) => {
-    // Rank 0 is still reading. Its host remembers the request for the first run that has a model.
+    // Rank 0 is still reading data here. Its host stores the request until a run has a model to end with.
     if (world.rank === 0) host.endEarly?.(by);
     else void endOf(world, world.rank, new TextEncoder().encode(by));
     return undefined;
@@ -32,7 +32,7 @@ export async function onFirstHost(
 ): Promise<TrainDone> {
   relayEnds(host, world, hooks);
   const done = await toldByFirst(world, () => host.workAlone!(train));
-  // Rank 0 has ended its meters with its training.
+  // Only the other ranks stop their meters here: rank 0 stopped its own when its training ended.
   const profiles = world.rank === 0 ? undefined : await host.meters?.end();
   for (const profile of profiles ?? []) hooks.onEvent(profile);
   return { ...done, hosts: world.size };

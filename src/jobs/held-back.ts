@@ -183,7 +183,7 @@ export async function tryTraining(session: Session, trial: Trial): Promise<Tried
   const { arena } = session.host;
   const quiet = quietly(session);
   const division = divisionOf(arena, request.data);
-  // Spilled data has many rows, even if it has few pieces to split by, so a single split is enough.
+  // Spilled data gets a single split by default. It is split by pieces, so it looks small, but it has many rows.
   const isInFile = request.data.spill !== undefined;
   const wanted = isInFile ? { share: usualShare, ...how } : how;
   const splits = splitsOf(division.facts, wanted, request.seed);

@@ -11,7 +11,7 @@ import { tellingTexts } from './telling-columns.ts';
 /** Error codes for bad rows or options. `inspect` ignores them here, because a training reports them. */
 const ofTraining = ['ERR_CONFIG', 'ERR_DATA', 'ERR_LIMIT'];
 
-/** Warnings that need all rows of a table, read as for training. Empty if a training would reject the table. */
+/** Reads the whole table as a training would, and returns warnings of label leakage. Empty if it cannot be read. */
 async function doubtsOfRows(
   reading: Reading,
   { path, rows, columns = [] }: Inspection,

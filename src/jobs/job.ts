@@ -36,7 +36,7 @@ export type InputOptions = FileForm & {
   readonly table?: TableOptions | undefined;
   /** Size to which images are scaled. */
   readonly imageSize?: SamplesOptions['imageSize'];
-  /** Options for compressed and converted files, and texts in memory. */
+  /** How to open compressed and converted files. `given`: input that is passed as text in memory. */
   readonly opening?: Opening & Pick<Watch, 'given'>;
   readonly corpus?: CorpusReading;
   /** Names or numbers of the columns of ratings. */

@@ -39,7 +39,7 @@ function findTime(arena: Arena, data: Samples): Found | undefined {
   return { data: { ...data, times }, told: (report) => ({ by: 'time', column, report }) };
 }
 
-/** Finds the first column whose categories determine the label. For an id column, a partial effect is enough. */
+/** Finds the first column whose categories predict the label. For an id column, a weak prediction is enough. */
 function findGroup(arena: Arena, data: Samples): Found | undefined {
   const labels = truthOf(arena, data);
   for (const feature of featuresOf(data)) {
@@ -55,7 +55,10 @@ function findGroup(arena: Arena, data: Samples): Found | undefined {
 
 /** Duplicates matter only if they are at least this fraction of the rows. */
 const copiesMin = 0.05;
-/** Maximum ratio of duplicates with another label to the rest. Above it, rows match by chance (few categories). */
+/**
+ * Maximum ratio of duplicates with a different label to duplicates with the same label. Above it, rows are equal by
+ * chance, as in a table with few categories.
+ */
 const chanceMin = 0.01;
 const matter = ({ same, other }: Copies, rows: number) =>
   same >= copiesMin * rows && other <= chanceMin * same;

@@ -22,7 +22,7 @@ import { predictsByRows } from './saved-model.ts';
 import { lastUse } from './spill.ts';
 import type { SamplesFacts } from '../data/load/sample-options.ts';
 
-/** The model and the data of a job. `never` stands for the kind of data that the model reads. */
+/** The model and the data of a job. The kind of data is known only at run time, so it is typed `never`. */
 type Scored = Omit<AppliedModel, 'model'> & {
   readonly model: Model<never>;
   readonly data: never;

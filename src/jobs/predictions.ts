@@ -27,7 +27,7 @@ export type PredictionForm = {
   readonly follows?: boolean;
 };
 
-/** Names of rows in their file: columns that the model does not use. */
+/** Id columns that name the rows in their file. The model does not use these columns. */
 export type RowNames = {
   readonly columns: readonly string[];
   readonly of: (row: number) => readonly string[];

@@ -88,7 +88,7 @@ async function ownRatings(place: Loading): Promise<readonly (readonly OwnRating[
   return own.map((ratings) => Array.from(ratings, ([item, rating]) => ({ item, rating })));
 }
 
-/** Items in DATA that each of the job's users already has. */
+/** For each of the job's users, the items that the user has already rated in `job.data`. */
 async function knownItems(place: Loading): Promise<readonly (readonly number[])[]> {
   const { job, host } = place;
   const known = job.users.map(() => new Set<number>());

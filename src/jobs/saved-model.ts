@@ -46,7 +46,10 @@ async function modelOf(directory: string, trained: TrainedModel): Promise<AnyMod
   throw new SystemError('ERR_CHECKPOINT', rule);
 }
 
-/** Leaves large tensors on disk if the model needs few of their rows. A card without a checksum forces a full read. */
+/**
+ * Returns a test of whether large tensors may stay on disk, because the model reads only a few of their rows. A
+ * built-in model whose card has no checksum is read in full.
+ */
 const readsBy =
   (which: 'predictsByRows' | 'recommendsByRows'): ReadsRows =>
   async ({ card: { model, facts }, sealed }) =>

@@ -134,7 +134,7 @@ export function openSaving(job: TrainJob, place: Place, hooks: JobHooks): Saving
     async arrived(trained) {
       by ??= host.endedBy;
       host.arrived?.();
-      // All hosts must save a spread model together, so no host may save it early on its own.
+      // No early save for a model that is spread over several hosts: all hosts must save it together.
       if (isSpread(trained) && world.size > 1) return;
       unscored = trained;
       if (by !== undefined) await (first ??= saveUnscored());

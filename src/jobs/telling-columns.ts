@@ -14,7 +14,10 @@ import { truthOf } from '../models/contract/evaluate.ts';
 import { columnOf } from '../models/subset.ts';
 import { categoriesOf, cellsIn, visitCells } from './row-groups.ts';
 
-/** Minimum expected number of filled rows in the other classes. With fewer, their absence may be chance. */
+/**
+ * A column that is unrelated to the label would also be filled in rows of the other classes. At least this many such
+ * rows must be expected for a warning: with fewer, their absence may be chance.
+ */
 const othersMin = 10;
 /** Maximum fraction of those expected rows that may be present anyway, as errors in the file. */
 const errorsMax = 0.05;
@@ -78,7 +81,7 @@ function findFilledLate(arena: Arena, data: Samples): readonly FilledLate[] {
   });
 }
 
-/** A column may restate the label with exceptions: up to this fraction of the rows outside the largest class. */
+/** Maximum mismatches of a column that restates the label, as a fraction of the rows outside the largest class. */
 const contradictionsMax = 0.01;
 
 /** The value of each row in a column; undefined if the column has more or fewer categories than there are classes. */
@@ -119,14 +122,14 @@ function findSynonyms(arena: Arena, data: Samples, features: readonly FeatureCol
   return features.flatMap((feature) => {
     const values = valuesOf(arena, data, feature);
     if (values === undefined) return [];
-    // Missing numbers may have become the mean of their column, which may also be the number of a class.
+    // A cell that equals the column's mean may be an imputed gap or a real value, so both readings are tried.
     const gaps = 'mean' in feature ? [NaN, feature.mean] : [NaN];
     const classes = data.classes.length;
     return gaps.some((gap) => areSynonyms(values, truth, { classes, gap })) ? [feature.name] : [];
   });
 }
 
-/** The warning `columns that …. If …, new rows lack them: --drop …`; empty if there are no such columns. */
+/** The leakage warning for the columns `names`, with the advice to --drop them. Empty if `names` is empty. */
 function textsOf(names: readonly string[], rule: string, condition: string): readonly string[] {
   if (names.length === 0) return [];
   const why = `If they are ${condition}, new rows lack them, and the score is too good`;

@@ -114,7 +114,7 @@ export async function conclude(
   const { session, saving, outcome, end, unseen, trainedMs, lagMs } = learnt;
   const facts = await factsOf(loaded, learnt);
   const save = () => saving.finish({ ...outcome, ...end, unseen });
-  // The rows of a spread model are on all hosts, so all hosts save it.
+  // If the model's rows are spread over the hosts, every host takes part in saving it.
   const saved = isSpread(outcome.trained) ? await save() : undefined;
   const done = await toldByFirst(world, async (): Promise<TrainDone> => {
     // Read before the model is saved: nothing may fail after that, even if a lost host stops the run.

@@ -128,8 +128,8 @@ async function trainHere(job: TrainJob, hooks: JobHooks, given?: World): Promise
   const startMs = performance.now();
   const { threads, pushTimeoutMs } = job;
   const { makeHost } = hooks;
-  // bsp promises the same bits everywhere, but fused multiply-add differs between machines. Small jobs avoid it, too:
-  // they may run without threads, on kernels that lack it, and must give the same bits as with threads.
+  // Fused multiply-add (FMA) rounds differently between machines, so bsp avoids it to give the same bits everywhere.
+  // Small jobs avoid FMA, too: without threads their kernels lack it, and the bits must not depend on threads.
   const files = [...job.data, ...job.test].map((path) => placeAt(hooks.remote, path));
   const reproducible = job.consistency === 'bsp' || areSmall(files, threadlessBytes(job));
   const [recording, check] = [job.record !== undefined, job.check === true];
@@ -148,7 +148,7 @@ async function trainHere(job: TrainJob, hooks: JobHooks, given?: World): Promise
       });
     }
     const learnt = await learn(loaded, job, checkpoint?.keeping).catch((thrown: unknown) => {
-      // All hosts of the job count, even if rank 0 has trained alone.
+      // Advice on memory is based on all hosts of the job, even if rank 0 has trained alone.
       throw failureOf(thrown, { ...loaded, world: given ?? host.world }, loaded.data);
     });
     await hooks.onTrained?.({ ...learnt, data: loaded.data });

@@ -40,6 +40,6 @@ export type OtherRows = { readonly report: Report } & (
       /** The column with times or groups. */
       readonly column: string;
     }
-  /** Held out: rows without a duplicate in the training part. `copies` of all `rows` repeat an earlier row. */
+  /** Held out: rows without a duplicate in the training part. `copies`: duplicate rows. `rows`: all rows. */
   | { readonly by: 'copies'; readonly copies: number; readonly rows: number }
 );

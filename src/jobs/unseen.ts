@@ -161,7 +161,7 @@ async function judgeHeldBack(
 ): Promise<Unseen | undefined> {
   const { heldBack: how, request } = asked;
   if (how === undefined || whyNot(session, asked) !== undefined) return undefined;
-  // A user's program would print its output again, and need not predict.
+  // A user's program is evaluated only on request: a rerun would repeat its output, and it may be unable to predict.
   if (!how.asked && 'program' in learnt.trained.facts) return undefined;
   try {
     if (await predictsLabels(session, learnt, asked)) {

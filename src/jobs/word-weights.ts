@@ -20,8 +20,8 @@ const triedMax = 4000;
 /** Loose stopping rules for a trial: predictions settle long before the objective converges. */
 const rough = { tolerance: 0.01, passes: 40 };
 /**
- * λ × rows for tf-idf. Its values are small, so the weights must be large. On held-out posts of 20 Newsgroups, 0.01
- * gave a lower log loss than the λ used for counts.
+ * The penalty for tf-idf, as λ × rows. It is weak because tf-idf values are small and need large weights. On held-out
+ * posts of 20 Newsgroups, 0.01 gave a lower log loss than the λ used for counts.
  */
 const penalty = 0.01;
 /** Options by which the user sets a penalty. */

@@ -24,7 +24,7 @@ const confusionMax = 100;
 const mistakesMax = 20;
 /** Ranking metrics sort the rows once per class, so they are skipped above this many rows × classes. */
 const rankedMax = 50_000_000;
-/** Bytes that a ranking takes for each row: its scores, and its score for the class being ranked. */
+/** Bytes per row for ranking metrics: an f32 score per class, plus an f64 for the class being ranked. */
 const rankedBytes = (classes: number) => 4 * classes + 8;
 
 /** The log-odds ln(p / (1 − p)) of a class for a row. Unlike p, they tell nearly certain rows apart. */

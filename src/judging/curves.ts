@@ -64,7 +64,10 @@ function rocOf(steps: readonly Step[]): readonly Point[] {
   return [...points, before!];
 }
 
-/** Each point is the mean precision of the rows since the last one, so the area is the average precision. */
+/**
+ * The thinned precision–recall curve. Each point has the mean precision since the previous point, so the area under
+ * the curve stays the average precision.
+ */
 function precisionOf(steps: readonly Step[]): readonly Point[] {
   const { positives } = steps.at(-1)!;
   const points: Point[] = [];

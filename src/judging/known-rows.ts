@@ -76,7 +76,7 @@ function select(
     if (count > sortedMax && longer.length < digits) {
       found.push(...select(rows, of, within, longer));
     } else {
-      // If all digits are equal, so are the numbers, and the first one is enough.
+      // Once the prefix has all digits, the numbers in the bucket are equal, so only one is read.
       const isOne = longer.length === digits;
       const values = sorted(rows, of, longer, isOne ? 1 : count);
       found.push(...within.map((place) => values[isOne ? 0 : place]!));

@@ -5,8 +5,8 @@ import type { Report } from './report.ts';
 /** Rows count as ordered only if the time differs between at least this many pairs of adjacent rows. */
 const stepsMin = 20;
 /**
- * Minimum fraction of these changes that go in the same direction. In random order about half do. In a table of several
- * series, one after the other, most do.
+ * Minimum fraction of the time steps between adjacent rows that go in one direction. In shuffled rows it is about
+ * half. In several time series that follow each other it is close to 1.
  */
 const orderedShare = 0.75;
 
@@ -75,7 +75,7 @@ export function tellEachOther(
   return left <= leftMax[by] * guess;
 }
 
-/** Minimum ratio of mean errors, and minimum difference in accuracy, for a warning. */
+/** Thresholds of `isWorse`: the ratio of mean absolute errors for numbers, and the drop in accuracy for classes. */
 const errorsApart = 1.5;
 const accuracyApart = 0.05;
 

@@ -13,7 +13,7 @@ export type Step = {
   readonly negatives: number;
 };
 
-/** Distinct scores of both sides, the largest first. Sorts in place, and stops at NaN. */
+/** Yields a step for each distinct score, the largest first. Sorts both arrays in place, and stops at NaN. */
 export function* descend(positives: Float64Array, negatives: Float64Array): Generator<Step> {
   positives.sort();
   negatives.sort();

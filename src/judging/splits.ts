@@ -111,7 +111,8 @@ const splitAt = (fold: Int32Array, own: number): Split => ({
 });
 
 /**
- * Groups that span the split time are dealt into this many sets. One set is tested, and the others are trained on.
+ * Groups with rows both before and after a time split are divided into this many sets. One set is held out, and the
+ * others are used for training.
  */
 const groupParts = 3;
 

@@ -22,7 +22,7 @@ function isYes(label: string, other: string): boolean {
   return answers.some((pair) => {
     const [yes = '', no = ''] = pair.map(plain);
     if (label === yes && other === no) return true;
-    // A single letter or a number means yes or no only if its counterpart is the other label.
+    // A word such as "yes" counts on its own. A single letter or a number counts only in its pair: y/n, 1/0.
     return (label === yes || other === no) && /^\p{L}{2}/u.test(label === yes ? yes : no);
   });
 }

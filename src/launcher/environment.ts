@@ -136,7 +136,7 @@ function mpich(variables: Variables): EnvironmentPlace | undefined {
     ...found,
     master: masterOf(read),
     marker: 'PMI_RANK',
-    // mpiexec sets no launch id, so under mpiexec PMI_JOBID is inherited from another launch.
+    // Ignores PMI_JOBID under mpiexec: mpiexec does not set it, so it would come from another launch.
     launch: read.text('MPI_LOCALNRANKS') === undefined ? read.text('PMI_JOBID') : undefined,
     pmi: read.integer('PMI_FD', 0, 65535),
     // The name by which mpiexec reaches this host.

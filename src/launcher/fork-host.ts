@@ -8,15 +8,18 @@ export const relaxedSimd = '--experimental-wasm-relaxed-simd';
 const debugs = process.execArgv.some((option) => option.startsWith('--inspect'));
 
 /**
- * Node options for a host process. Only Node 20 needs the flag for relaxed SIMD. Until this library has installed its
- * handler, SIGUSR1 would open the debugger. An inspector address that cannot be bound prevents that.
+ * Node options for a host process. Only Node 20 needs the flag for relaxed SIMD. The inspector address is unusable on
+ * purpose: otherwise a SIGUSR1 that arrives before this library's handler is installed would open the debugger.
  */
 export const hostFlags: readonly string[] = [
   ...(process.versions.node.startsWith('20.') ? [relaxedSimd] : []),
   ...(debugs ? [] : ['--inspect-port=0.0.0.1:9229']),
 ];
 
-/** This process's Node options plus `hostFlags`. With --eval or --print only `hostFlags`, or the script would rerun. */
+/**
+ * This process's Node options plus `hostFlags`. If they include --eval or --print, only `hostFlags` is returned: the
+ * child would run that script again.
+ */
 function nodeOptions(): string[] {
   const { execArgv } = process;
   const isText = execArgv.some((option) => /^(-p?e?|--eval|--print)(=|$)/.test(option));
@@ -30,7 +33,7 @@ export function forkHost(hostEntry: URL): ChildProcess {
   return fork(hostEntry, [], {
     execArgv: nodeOptions(),
     serialization: 'advanced',
-    // Standard input may carry data. The host's output is piped to the messages: standard output is only for results.
+    // stdin is inherited, since it may carry data. The host's output is piped, to keep stdout for results only.
     stdio: ['inherit', 'pipe', 'pipe', 'ipc'],
   });
 }

@@ -28,7 +28,7 @@ const namePattern = /^(?:[A-Za-z0-9_][\w.-]*@)?[A-Za-z0-9_:][\w.:-]*$/;
 
 const nextStep = 'write hosts as `name slots=N`, one a line; # begins a comment';
 
-/** Maximum slots in a file. Other launchers count processes as slots, so this may exceed a host's thread limit. */
+/** Maximum slots in a host file. It exceeds a host's thread limit, because other launchers' slots are processes. */
 const slotsMax = 9999;
 
 function slotsOf(text: string): number | undefined {

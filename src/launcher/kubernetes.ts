@@ -41,7 +41,10 @@ const graceSeconds = (limits.lastPassMs + limits.lastScoresMs) / 1000 + 5;
 const podsJoinMs = 600_000;
 /** Exit codes for which a retry does not help. 1 is not among them: it is also the code of a killed host process. */
 const finalCodes = [2, 3, 5, 6, 7, 124];
-/** Exit codes of hosts that lost a peer, or ended together with an evicted one. The API requires ascending order. */
+/**
+ * Exit codes of a host that lost a peer, or that stopped because a peer was evicted. Kubernetes requires them in
+ * ascending order.
+ */
 const lostCodes = [exitCodeOf('ERR_PEER_LOST'), earlyEnds.SIGTERM];
 /** Memory of a host: 4 GiB of shared memory, plus room for Node itself. */
 const hostBytes = 5 * 2 ** 30;

@@ -271,7 +271,7 @@ export class LauncherMachine {
     const remark = early === undefined || code === 0 ? [] : [remarkOn(early)];
     this.#verdict = { code };
     this.#phase = 'closing';
-    // The others are about to end by themselves; those without a job would wait for one.
+    // Stops only the hosts that have no job yet: they would wait for one. The other hosts end by themselves.
     const idle = this.#ranks.filter(({ state }) => state === 'starting' || state === 'ready');
     const stops = idle.map(({ rank }): LauncherOutput => ({ kind: 'sendStop', rank }));
     return [{ kind: 'result', done }, ...remark, ...stops, { kind: 'startGrace' }];
@@ -279,7 +279,7 @@ export class LauncherMachine {
 
   #onFault(one: Rank, said: Fault): Outputs {
     if (this.#verdict !== undefined || this.#isSpare(one)) return [];
-    // The host has no result after all: it reports only that it was stopped.
+    // The host was asked to end early and aborted without a result, so the verdict of that request applies.
     if (this.#asked && said.code === 'ERR_ABORTED') return this.#stopFor(this.#asked.verdict);
     const fault = { ...said, message: `${said.message}\nreported by ${this.#name(one)}` };
     if (fault.code !== 'ERR_PEER_LOST') return this.#stopFor(verdictOf(fault));

@@ -13,7 +13,7 @@ export type LauncherProcess = {
   isRunning(): boolean;
 };
 
-/** Reads the kernel's files about processes. */
+/** Reads a file in /proc/PID. */
 export type ProcessFiles = (pid: number, file: 'stat' | 'environ' | 'status') => string | undefined;
 
 const kernelFiles: ProcessFiles = (pid, file) => readSystem(`/proc/${pid}/${file}`);

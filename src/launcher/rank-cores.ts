@@ -20,7 +20,8 @@ export function shareOf(
   { all, free } = here(),
 ): number {
   const shared = Math.min(coresHere, isBound ? all : free);
-  // The pinned cores are this rank's alone if the other ranks, with as many cores each, would not use up `shared`.
+  // Assumes that every rank is pinned to `free` cores. If the other ranks then leave some of `shared`, this rank's
+  // cores are its own.
   const isOwn = isBound && free * (localSize - 1) < shared;
   const fair = isOwn ? free : Math.max(1, Math.floor(shared / localSize));
   // A step may have fewer cores than were reserved for its batch script.
@@ -40,7 +41,7 @@ type Crew = {
   readonly ranks: number;
   /** True in a Slurm job, whose binding also restricts other launchers. */
   readonly inJob?: boolean;
-  /** The job asked for this number of cores. */
+  /** True if the Slurm job set its cores per task explicitly. Idle cores then cause no warning. */
   readonly isAsked?: boolean;
 };
 

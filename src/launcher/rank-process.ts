@@ -108,7 +108,7 @@ export function forkRank(host: HostProcess, listener: RankListener, name: string
     return () => end(how);
   });
   host.on('error', (error) => {
-    // Without a process id it never started; otherwise a message was lost, and `exit` will follow.
+    // A host with a process id has started: the error is then only a lost message, and `exit` will follow.
     if (host.pid !== undefined) return;
     const what = `${name} could not be started: ${error.message}`;
     const remedy = limitRemedy(error.message);

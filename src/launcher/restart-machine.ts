@@ -114,7 +114,7 @@ export class RestartMachine {
     return { ...output, done: { ...output.done, result } };
   }
 
-  /** The outputs that start the next attempt. If there is none, a text to append to the error message. */
+  /** Returns the outputs that start the next attempt or, if the run ends, a text to append to its error message. */
   #next(fault: Fault): readonly RestartOutput[] | string {
     const { restartsMax } = this.#config;
     const { loss } = this.#attempt;

@@ -81,7 +81,7 @@ export function mailboxActor(boot: Boot, transfer: Transfer): MailboxActor {
     assert(joined !== undefined, 'the host has joined');
     return joined;
   };
-  // This thread calls no function of a program, and loads none.
+  // A program loader that loads nothing: the mailbox thread never runs a program's code.
   const none = () => Promise.resolve(undefined);
   let part: Part | undefined;
   const actor = createActor(boot, none, (stage) =>

@@ -26,7 +26,7 @@ export type ClientInput =
   | { readonly kind: 'clock'; readonly clock: number }
   /** The links are idle: some of the deltas may be sent early. */
   | { readonly kind: 'idle' }
-  /** A worker needs rows of `table` from the owners `of`. */
+  /** A worker needs rows of `table`. `of`: the ranks that own these rows. */
   | {
       readonly kind: 'want';
       readonly id: number;

@@ -53,7 +53,7 @@ export class Member {
   readonly #finalFrom = new Set<number>();
   #clock = 0;
   #clocks: number;
-  /** Sum of the workers' folded clocks at the last cut; −1 if that cut did not take all changes. */
+  /** `foldedClocks()` at the last cut, to detect new deltas; −1 if that cut left some deltas behind. */
   #cutFolds = -1;
   /** True if something that workers wait for has changed since they were last woken. */
   #mustWake = false;
@@ -110,7 +110,7 @@ export class Member {
     return { clocks, waitsFor: this.#others.find((rank) => clocks[rank] === least) };
   }
 
-  /** Number of unconfirmed batches, and of parts that wait for other hosts' parts. */
+  /** Counts of buffered data: sent batches not yet confirmed, and received batch parts not yet applied. */
   get kept(): { readonly batches: number; readonly heldParts: number } {
     const heldParts = this.#heldParts.reduce((sum, parts) => sum + parts.length, 0);
     return { batches: this.#sentBatches.size, heldParts };
@@ -248,7 +248,7 @@ export class Member {
     this.#tellWorkers();
   }
 
-  /** Wakes the workers once for each input, not for each of its changes. */
+  /** Wakes the workers if needed. Called once per input, so that many changes cause only one wake-up. */
   #tellWorkers(): void {
     if (!this.#mustWake) return;
     this.#mustWake = false;

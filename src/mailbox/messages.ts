@@ -42,7 +42,7 @@ type Body =
       readonly id: number;
       readonly table: number;
       readonly required: number;
-      /** All of the owner's rows; else the payload has row numbers (i32). */
+      /** True asks for all of the owner's rows. If false, the payload lists the row numbers (i32). */
       readonly whole: boolean;
     }
   /** The index-th table created in this run. Every host sends this to all others before any rows of the table. */

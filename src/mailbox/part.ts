@@ -39,7 +39,7 @@ export type Part = {
   readonly clocks: number;
   readonly tableBytes: readonly number[];
   readonly standing: Standing;
-  /** Number of unconfirmed batches, and of parts that wait for other hosts' parts. */
+  /** Counts of buffered data: sent batches not yet confirmed, and received batch parts not yet applied. */
   readonly kept: { readonly batches: number; readonly heldParts: number };
   /** Recorded inputs, in a recorded run. */
   inputs?(): Uint8Array;

@@ -20,7 +20,7 @@ export type MemberStore = {
   }>;
   /** Takes the deltas of this clock by owner, in the order of partitions, for an ordered run. */
   cutOrdered(): Steps<{ readonly parts: readonly Payloads[]; readonly silent: boolean }>;
-  /** Ordered runs: clears this host's rows that a clock's deltas replace, before the deltas are added. */
+  /** Ordered runs: call it before a clock's deltas are added. Clears the owned rows that these deltas replace. */
   forget(): readonly TouchedRows[];
   /** Ordered runs: adds this host's deltas of this clock to the rows that it owns. */
   foldOwn(): Steps<readonly TouchedRows[]>;
@@ -44,7 +44,7 @@ export type MemberStore = {
 
 /** The control words that workers wait on. */
 export type MemberControl = {
-  /** Clocks that all workers of this host have finished, or have pushed in an ordered run. */
+  /** Number of clocks that all workers of this host have finished. In an ordered run, a clock counts once pushed. */
   hostClock(): number;
   /** Sum of the clocks that the workers of this host have finished. */
   foldedClocks(): number;

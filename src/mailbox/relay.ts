@@ -34,12 +34,12 @@ import type { Standing } from './standing.ts';
 type RelayPorts = {
   readonly cluster: ClusterPlan;
   readonly outbox: Pick<Outbox, 'send' | 'hasRoom' | 'waitMs'>;
-  /** Runs `write`, which stores bytes from other hosts. With a pipeline it locks out pushes that copy such bytes. */
+  /** Runs `write`, which stores received bytes. A pipelined run takes the write lock: pushes may be copying them. */
   exclusively(write: () => void): void;
   /** The host's memory. `spaces` has the addresses of buffers and tables in it. */
   readonly memory: Uint8Array;
   readonly spaces: Spaces;
-  /** Number of tables. They are the first spaces, and their sent bytes are counted. */
+  /** Number of tables. Tables come first in `spaces`, and `bytesSent` has a counter for each. */
   readonly tables: number;
   /** The rings of this host's workers. */
   readonly workers: readonly {

@@ -25,7 +25,7 @@ export type ShardTable = {
 export type ShardConfig = {
   readonly rank: number;
   readonly size: number;
-  /** Number of rows of each table on all hosts together, and whether every host holds them all. */
+  /** For each table: its total number of rows, and whether every host holds all of its rows. */
   readonly tables: readonly ShardTable[];
   /** True: values are pushed as clocks advance. False: they are sent only in answer to asks. */
   readonly eager: boolean;
@@ -312,7 +312,7 @@ export class Shard {
     const finished = this.#clocks.min() >= this.#last;
     const ready = holder.parked.filter(({ required }) => clock >= required);
     const moved = clock > holder.pushedClock || includes > holder.pushedEpoch;
-    // Confirms in time: a client keeps its unconfirmed batches, and stalls when it has too many.
+    // A confirmation is due after half of `epochsMax` batches: a client with too many unconfirmed batches stalls.
     const confirms = includes >= holder.pushedEpoch + Math.ceil(epochsMax / 2);
     const changed = () => holder.dirty.some((rows) => !rows.isEmpty());
     const due =

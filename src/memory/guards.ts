@@ -8,7 +8,7 @@ import { align } from './address.ts';
 /** Bytes on each side. A multiple of 64 keeps places aligned. */
 export const guardBytes = 4096;
 
-/** Read as f32, the pattern is a tiny number, so adding anything to it changes it. */
+/** 0xa5a5a5a5 is a tiny f32, so a stray addition is not lost in rounding and shows as a change. */
 const pattern = Buffer.alloc(guardBytes, 0xa5);
 
 export type Place = { readonly at: number; readonly bytes: number };

@@ -134,7 +134,7 @@ export class KernelMeter {
 
   /** Wraps kernels to count and time their calls. */
   watch<K extends object>(kernels: K, how: Watched): K {
-    // A spread copy keeps the object's layout: V8 calls its kernels fastest.
+    // Copying with `...` keeps the object's shape, so V8's calls of the kernels stay fast.
     const watched = { ...kernels } as object as Record<string, unknown>;
     const own = Object.entries(kernels).filter((entry): entry is [string, Kernel] =>
       isKernel(entry[1]),

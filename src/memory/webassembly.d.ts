@@ -14,7 +14,7 @@ declare namespace WebAssembly {
   class Instance {
     constructor(
       module: Module,
-      // Kernels, programs' own kernels, and modules of Emscripten.
+      // `env`: built-in and users' kernels. `kernel`: the module of src/wasm/repeat.ts. `a`: Emscripten modules.
       imports: { env: { memory: Memory } } | { kernel: { call: unknown } } | { a: object },
     );
     readonly exports: Record<string, unknown>;

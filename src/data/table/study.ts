@@ -43,8 +43,8 @@ export type TableReading = {
 };
 
 /**
- * Completes a placing with the texts that are parsed in TypeScript. Totals and repeated headers are dropped with a
- * warning, unless `everyLine` needs a prediction.
+ * Adds `texts`, the cells that TypeScript parses, to a file's placing. Rows of totals and repeated headers are dropped
+ * with a warning, unless `everyLine` is set: then every line needs a prediction.
  */
 export function completePlacing(
   probe: Probe,

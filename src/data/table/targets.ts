@@ -52,7 +52,7 @@ export function checkTargets(
 }
 
 export type Seen = {
-  /** Statistics of the column: `column` for its numbers, `listed` with all its distinct texts. */
+  /** Two profiles of one target column: `column` describes its numbers, and `listed` has all its distinct texts. */
   readonly column: ColumnFacts;
   readonly listed: ColumnFacts;
 };

@@ -28,7 +28,7 @@ export async function lexiconOf(
 }
 
 /**
- * Builds the vocabulary of each text column, the words that occur in several rows, and its word table.
+ * Builds a vocabulary and a word table for each text column. A vocabulary holds the words that occur in several rows.
  * @throws ERR_CONFIG for options about words if the table has no text column
  */
 export async function learnWords(

@@ -148,7 +148,7 @@ export async function readStates(
     passOver(text: string): void;
     /** The reason why the files of a state cannot be used. */
     check?(state: SavedState): Promise<string | undefined>;
-    /** Called if no state is usable and `path` has another version. True if training can go on without states. */
+    /** Called if no state is usable and another version wrote `path`. True if training can go on without states. */
     replace(path: string): Promise<boolean>;
   },
 ): Promise<readonly SavedState[]> {
@@ -182,7 +182,7 @@ async function historyOf(directory: string, run: number) {
   return { before, next: nameOf(run, (before[0]?.number ?? 0) + 1) };
 }
 
-/** Name of the parts folder for a run's next state. Removes it if an interrupted save left it behind. */
+/** Returns the name of the parts folder for a run's next state. Deletes a leftover folder of that name first. */
 export async function nextFolder(directory: string, run: number): Promise<string> {
   const name = folderOf((await historyOf(directory, run)).next);
   await rm(join(directory, name), { recursive: true, force: true });

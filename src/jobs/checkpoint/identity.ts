@@ -113,7 +113,7 @@ function completed({ job }: Identity, isHashed: (option: string) => boolean): Id
   const options = { ...defaultsOf(specs), ...(job['options'] as ModelOptions) };
   const whole = {
     ...job,
-    // The effect of `alike` is in `options`.
+    // `alike` is not compared: its effect, `standardize`, is already in `options`.
     alike: undefined,
     model,
     options,

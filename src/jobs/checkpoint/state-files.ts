@@ -77,7 +77,10 @@ async function withFile<T>(
 
 type Bytes = Pick<HeldBytes, 'from' | 'bytes'>;
 
-/** Reads the requested bytes that are in this file, in chunks. `take` gets each with its offset. Returns the count. */
+/**
+ * Reads the part of a byte range that this file holds. `take` gets each chunk with its offset. Returns the number of
+ * bytes read.
+ */
 function* readBytes(
   tensor: FiledTensor,
   { from, bytes }: Bytes,

@@ -81,14 +81,14 @@ export function needOf(
   };
 }
 
-/** The reason why a model needs memory even with its rows on disk. Messages add "in memory". */
+/** The reason why a model needs memory even with its rows on disk. Callers append the words "in memory". */
 export const stateReason = ({ input }: Pick<LooseModel, 'input'>) =>
   `its state for each ${input === 'ratings' ? 'user and item' : 'row and column'} must be`;
 
 export const rowsNoun = ({ input }: Pick<LooseModel, 'input'>) =>
   input === 'ratings' ? input : 'rows';
 
-/** The reason why the training's rows must be in memory; undefined if they can be on disk. Messages add "in memory". */
+/** The reason why the rows cannot be on disk; undefined if they can. Callers append the words "in memory". */
 export function whyInMemory({ model, job, world }: Training): string | undefined {
   const { name, whole, mustNotSpill } = model;
   if (mustNotSpill === undefined) return `${name} keeps its ${rowsNoun(model)}`;

@@ -39,8 +39,8 @@ export function roomOf(
 }
 
 /**
- * File size from which rows are counted before they are loaded, because they may not fit. No training needs more than
- * eight times the size of its text.
+ * Files of at least this size may not fit in memory, so their rows are counted before loading. The divisor is 8
+ * because no training needs more than eight times the size of its text.
  */
 export const measuredFrom = (host: Parameters<typeof roomOf>[0], job: Pick<TrainJob, 'memory'>) =>
   job.memory === undefined ? Math.min(limits.measuredBytes, roomOf(host, job).room / 8) : 0;

@@ -9,7 +9,7 @@ import type { EvaluateJob, PredictJob, RecommendJob } from '../job.ts';
 import { canReadFromDisk, spillBeyond } from './disk.ts';
 import { rowBytes, roomOf, measuredFrom, uselessOptionError } from './room.ts';
 
-/** Bytes per row for the curves of a page: errors sorted by value, or the steps of the scores. */
+/** Bytes per row for a page's curves: sorted errors for numbers, one step per distinct score for classes. */
 const drawnBytes = { numbers: 48, classes: 90 } as const;
 
 /** Bytes that an evaluation needs to keep the labels and predictions of all rows until it compares them. */

@@ -35,7 +35,7 @@ import { processesFor, refuse } from './lack.ts';
 /** Rows may fill this fraction of the memory that the model leaves free. The rest covers estimation errors. */
 const keptShare = 0.7;
 
-/** Upper bound for a measured read speed (the file cache), and the speed assumed if it cannot be measured. */
+/** Read speeds: the file cache's speed, which caps a measurement, and the default if measuring is impossible. */
 const cachedBytesPerSecond = 3e9;
 const usualBytesPerSecond = 5e8;
 
@@ -79,16 +79,16 @@ function splitStorage(
     const passBytes = Math.max(0, written - left);
     return { kept: 0, room: reading, arrayBytes: left, bytes: numbers + passBytes, passBytes };
   }
-  // No rows stay in memory if the training rewrites them in another form, because a pass would not read them. Nor with
-  // several hosts, which may share one machine.
+  // No rows stay in memory in two cases: the training rewrites them, so passes read only the rewritten form; or
+  // there are several hosts, which may share one machine's memory.
   const kept = written > 0 || world.size > 1 ? 0 : Math.min(keptShare, left / numbers);
   const bytes = (1 - kept) * numbers + written;
   return { kept, room: reading, bytes, passBytes: bytes };
 }
 
 /**
- * True if a training is attempted although the estimate exceeds the memory. Never if the user set a limit. Otherwise
- * always on several hosts, which may have more memory, and on one host if the rows must be in memory and might fit.
+ * True if a training is attempted although its estimate exceeds the memory. With --memory it never is. Several hosts
+ * always try, because they may have more memory. One host tries if the rows cannot go to disk and might still fit.
  */
 function isTriedAnyway(training: Training, sketch: Sketch, { numbers, inMemory }: Need): boolean {
   const { job, host, world } = training;

@@ -5,7 +5,7 @@
 // message has keys that begin with $.
 import { SystemError } from '../../base/errors.ts';
 
-/** Predictions travel in pieces of 64 KiB; all frames are far smaller than this. */
+/** Real frames stay far below this limit: even predictions are sent in pieces of 64 KiB. */
 const frameBytesMax = 16 * 1024 * 1024;
 const prefixBytes = 4;
 

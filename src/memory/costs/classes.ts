@@ -11,8 +11,8 @@ type Arguments = {
 };
 
 /**
- * Cost of rows × weights, plus the backward product if `passes` is 2: `passes` multiply-adds per entry and class, and
- * `each` operations per row and class.
+ * Cost of multiplying rows by weights. `passes`: 1 for the forward product, 2 with the backward product. `each`: extra
+ * operations per row and class.
  */
 function softmax(data: Data, args: Arguments, passes: number, each: number, laneBytes = 4) {
   const { bytes, entries } = rowsOf(data, args);

@@ -53,7 +53,7 @@ export const factors: Costs = {
     const blocks = to - from;
     return {
       bytes: 8 * ratings + 4 * b * blocks * (2 * (last - first) + Math.min(ratings, other)),
-      // Σ x xᵀ, half of it by symmetry; Σ y x, p·x; and a linear system for each row.
+      // Per rating: Σ x xᵀ (only half, by symmetry), Σ y x and p·x. Per row: solving a linear system.
       operations: blocks * (ratings * (b * b + 6 * b) + (last - first) * (b ** 3 / 3)),
       loads: ratings * blocks,
       among: 4 * b * other,

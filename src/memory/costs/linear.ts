@@ -22,7 +22,10 @@ function entriesOf(
   return most === 0 ? 0 : (found * count) / most;
 }
 
-/** One random access per entry into a per-row vector. The row index of the entry at `last` estimates its length. */
+/**
+ * Cost of one random access per entry into a vector with one element per row. The vector's length is estimated from
+ * the row index of the entry at address `last`.
+ */
 const scattered = (data: Data, entries: number, last: number) => ({
   bytes: entries * 8,
   operations: 2 * entries,
@@ -36,7 +39,7 @@ const lateEntry = (data: Data, { starts, entries }: { starts: number; entries: n
 
 const placesBytes = 32;
 
-/** `own`: entries of slots [first, last) in all partitions. `products`: these times the entries of an average row. */
+/** `own`: number of entries in slots [first, last) of all partitions. `products`: `own` × mean entries per row. */
 function gramEntries(
   data: Data,
   at: { partitions: number; places: number; first: number; last: number; list: number },

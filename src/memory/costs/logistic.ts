@@ -4,7 +4,7 @@ import { exponential, rowsOf } from './rows.ts';
 
 type Arguments = Parameters<typeof rowsOf>[1];
 
-/** Each entry is multiplied with `passes` vectors over the columns. Each row adds `rowBytes` and `each` operations. */
+/** Cost of `passes` products of the rows with a vector, plus `rowBytes` bytes and `each` operations per row. */
 function overRows(data: Data, args: Arguments, passes: number, rowBytes: number, each: number) {
   const { bytes, entries } = rowsOf(data, args);
   return {
@@ -20,7 +20,7 @@ export const logistic: Costs = {
   losses_evaluate: (args, data) => overRows(data, args, 2, 48, 4 * exponential),
   logistic_product: (args, data) => overRows(data, args, 2, 8, 2),
   logistic_diagonal: (args, data) => overRows(data, args, 1, 8, 1),
-  /** Counts every row as weighted: a sample does not tell how many rows have a weight. */
+  /** Assumes that every row has a nonzero weight, because the sampled rows do not show how many have one. */
   logistic_gram({ k, ...args }, data) {
     const { bytes, entries } = rowsOf(data, args);
     // Entries per row of the features with slots, assuming that they are as frequent as the others.
