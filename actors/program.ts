@@ -1,4 +1,4 @@
-// Entry of the code that the command-line process and its host process both load: see src/base/compiled.ts.
+// Bundle entry shared by the command-line process and its host process: see src/base/compiled.ts.
 import type { Worker as Thread } from 'node:worker_threads';
 export { runProcess } from '../src/cli/run-process.ts';
 

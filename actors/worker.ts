@@ -9,7 +9,7 @@ import { serveActor, type ServeThread } from '../src/supervisor/actor-entry.ts';
 export const serve: ServeThread = (keep) =>
   serveActor((boot) => {
     const { meter } = boot;
-    // Opened with the first task: if there are many workers, only some of them read files.
+    // Created lazily, on the first task: with many workers, only some of them read files.
     let loader: LoaderThread | undefined;
     const errand = (task: unknown) =>
       runLoaderTask((loader ??= loaderOn(boot, boot.thread)), task as LoaderTask);

@@ -47,7 +47,7 @@ export function directory_shuffle(count: i32, seed: u32, directory: usize, weigh
     state ^= state << 13;
     state ^= state >> 17;
     state ^= state << 5;
-    // The high half of the product is uniform enough, as count is far below 2^32.
+    // Multiply and shift maps `state` to [0, i]. The bias is negligible, as count is far below 2^32.
     const j = <i32>((<u64>state * <u64>(i + 1)) >> 32);
     const a = directory + (<usize>i << 4);
     const b = directory + (<usize>j << 4);
@@ -168,7 +168,7 @@ export function valuesAt(storage: i32, x: usize, j: usize): v128 {
   return f32x4.convert_i32x4_u(i32x4.extend_low_i16x8_u(words));
 }
 
-/** Number of rows, evenly spread, that `isDense` examines. */
+/** Number of evenly spaced rows that `isDense` samples. */
 const LOOK: i32 = 8;
 
 /**
@@ -183,7 +183,7 @@ export function isDense(storage: i32, count: i32, directory: usize, d: i32, n: i
     const x = load<usize>(directory + (<usize>(i * (count / some)) << 4));
     for (let j = 0; j < d; j += 16) zeros += popcnt(i8x16.bitmask(i8x16.eq(v128.load(x + j), i8x16.splat(0))));
   }
-  // Subtracts the zeros that pad each row to a multiple of 16 bytes.
+  // Dense if under 1/2 of the pixels are 0 (1/4 for n ≤ 16). The padding of rows to 16 bytes is not counted.
   return (n > 16 ? 2 : 4) * (zeros - some * (-d & 15)) < some * d;
 }
 

@@ -15,7 +15,7 @@ export function exp4(x: v128): v128 {
   const whole = f32x4.splat(12582912);
   const sum = f32x4.add(f32x4.mul(x, f32x4.splat(1.4426950408889634)), whole);
   const n = f32x4.sub(sum, whole);
-  // ln 2 is split into two parts. The first one is short enough for an exact product with n.
+  // r = x − n ln 2, with ln 2 split in two. The first part has so few bits that its product with n is exact.
   let r = f32x4.sub(x, f32x4.mul(n, f32x4.splat(0.693359375)));
   r = f32x4.sub(r, f32x4.mul(n, f32x4.splat(-2.12194440e-4)));
   let p = f32x4.splat(0.001381454112319597);
@@ -51,7 +51,7 @@ export function log4(x: v128): v128 {
   return f32x4.add(f32x4.mul(e, f32x4.splat(0.6931471805599453)), f32x4.mul(s, p));
 }
 
-/** artanh(s) / s from q = s², for |s| ≤ .1716. */
+/** Series for artanh(s) / s, where q = s² and |s| ≤ 0.1716. */
 // @ts-ignore: decorator
 @inline
 function artanhSeries(q: f64): f64 {
@@ -146,7 +146,7 @@ export function exp64x2(x: v128): v128 {
   p = f64x2.add(f64x2.mul(p, r), exp64Constant(15));
   p = f64x2.add(f64x2.mul(p, r), one);
   p = f64x2.add(f64x2.mul(p, r), one);
-  // 2^n: the exponent of 1 plus n.
+  // Builds 2^n by adding n to the exponent bits of 1.0.
   return f64x2.mul(p, i64x2.add(i64x2.shl(shifted, 52), one));
 }
 

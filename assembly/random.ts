@@ -2,7 +2,7 @@
 // any position. `random` is the address of the state, a u64.
 import { log64 } from './math';
 
-/** Returns the random number of a state: uniform in [0, 1), with 53 bits. */
+/** Hashes a state to a uniform number in [0, 1), with 53 random bits. */
 // @ts-ignore: decorator
 @inline
 export function fraction(state: u64): f64 {

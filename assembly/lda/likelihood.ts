@@ -9,7 +9,7 @@
 import { log64 } from '../math';
 import { entriesAt, entriesOf, lengthOf, nextDocument } from './document';
 
-/** For n up to this number, lnΓ(a + n) − lnΓ(a) is the logarithm of a product, which is at most (100 + 8)^8. */
+/** Largest n for which `rise` multiplies a (a + 1) … instead of calling lnΓ. The product stays below (100 + 8)^8. */
 // @ts-ignore: decorator
 @inline
 const SHORT: i32 = 8;
@@ -137,7 +137,7 @@ export function lda_rises(count: i32, a: f64, counts: usize): f64 {
   return sum;
 }
 
-/** Σ lnΓ(a + n) − lnΓ(a) over the differences n of count + 1 ascending numbers (i32). */
+/** Σ lnΓ(a + n) − lnΓ(a) over `count` lengths n = starts[i + 1] − starts[i] (i32). */
 export function lda_length_rises(count: i32, a: f64, starts: usize): f64 {
   let sum: f64 = 0;
   for (let i = 0; i < count; i++, starts += 4) sum += rise(a, load<i32>(starts, 4) - load<i32>(starts));

@@ -240,7 +240,7 @@ export function lda_mh_sample(first: i32, last: i32, stateLow: i32, stateHigh: i
       for (let j = 0; j < listed + added; j++) {
         const topic = j < listed ? load<i32>(row + (<usize>j << 3)) : load<i32>(fresh + (<usize>(j - listed) << 2));
         const many = load<i32>(counts + (<usize>topic << 2));
-        // A topic can be listed twice. Its count is set to 0 so that it is written once.
+        // A topic can be listed twice. Clearing its count makes the loop skip the second occurrence.
         store<i32>(counts + (<usize>topic << 2), 0);
         if (many == 0) continue;
         store<i32>(row + (<usize>kept << 3), topic);

@@ -20,8 +20,8 @@
 //   word    row         [ k i32 | n_wk i32 ] …, `lengths[w]` of them from entry `rows[w]` on
 //   plan    i32 fields, at the offsets below; f64 β at byte 72, Vβ at 80
 //
-// Sums are f64. The topics of a word can weigh a million times as much as the others, and the rest must still be
-// exact when they are subtracted.
+// Sums are f64, because a word's own topics can weigh a million times as much as the other topics. The sums must still
+// be exact after these large terms are subtracted again.
 import { fraction } from '../random';
 
 /** Byte offsets within a plan. */
@@ -31,7 +31,10 @@ const K = 0, BITS = 4, PLACES = 8, TOPICS = 12, STARTS = 16, ROWS = 20, LENGTHS 
   ALPHA = 32, TOTALS = 36, Q = 40, COUNTS = 44, MARKS = 48, FOUND = 52, SUMS = 56, TOPS = 60,
   RUNNING = 64, DOCUMENTS = 68, BETA = 72, VBETA = 80;
 
-/** Computes q for n_wk = 0, β / (n_k + Vβ), and the partial sums of α q. K is padded to a multiple of 32 with α = 0. */
+/**
+ * Initializes q_k = β / (n_k + Vβ), its value for n_wk = 0, and the partial sums of α q. K is padded to a multiple of
+ * 32 with α = 0.
+ */
 export function lda_begin(plan: usize): void {
   const k = load<i32>(plan, K), alpha = load<usize>(plan, ALPHA), q = load<usize>(plan, Q);
   const totals = load<usize>(plan, TOTALS), sums = load<usize>(plan, SUMS), tops = load<usize>(plan, TOPS);
@@ -54,7 +57,7 @@ export function lda_begin(plan: usize): void {
   }
 }
 
-/** Adds `change` to the two sums that contain topic k. */
+/** Adds `change` to both partial sums that include topic k: the one over 32 topics and the one over 1,024. */
 // @ts-ignore: decorator
 @inline
 export function shift(k: i32, change: f64, sums: usize, tops: usize): void {
@@ -267,6 +270,6 @@ export function lda_sample(first: i32, last: i32, stateLow: i32, stateHigh: i32,
     store<i32>(length, kept);
     broken |= balance;
   }
-  // `ahead` is never negative. Its use here keeps the early reads in the compiled code.
+  // `ahead` is never negative. It is tested only so that the compiler does not remove the prefetching loads.
   return broken || ahead < 0 ? -1 : changes;
 }

@@ -1,9 +1,9 @@
 // Packs the word-topic table of a block in place, before the block goes to another host. Most counts are 1, most words
 // have few topics, and rows have unused room. Packed numbers are below 2^31, and can be read from the end:
 //
-//   number   below 2^15: u16      others: u16 of the upper bits, u16 of the lower 15 with its highest bit set
+//   number   one u16 if below 2^15; else two: the upper bits, then the lower 15 bits with bit 15 set
 //   rows     capacity of each word's row     lengths   number of topics of each word
-//   entries  of each topic: { n_kw, unless it is 1 │ 2k + 1 if n_kw is there, else 2k }
+//   entries  for each topic k: the number 2k if n_kw = 1; else two numbers, n_kw and 2k + 1
 //
 // No packed number is longer than the original. So packing, from the start, and unpacking, from the end, never
 // overwrite cells that are still to be read.

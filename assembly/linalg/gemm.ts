@@ -20,7 +20,10 @@ import { madd } from '../simd';
 export const DEPTH: i32 = 512;
 /** Rows of op(A) packed at once, chosen so that their strips fit into the L2 cache. */
 export const ROWS: i32 = 64;
-/** A strip's header holds the byte length of its columns. A column is 4 values and its panel row's offset (u32). */
+/**
+ * Bytes of a strip's header, which holds the total byte length of the columns. Each column has 4 values, then the
+ * offset (u32) of the panel row that they are multiplied by.
+ */
 export const HEAD: usize = 16;
 const COLUMN: usize = 20;
 export const STRIP: usize = HEAD + COLUMN * DEPTH;

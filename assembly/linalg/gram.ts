@@ -58,7 +58,7 @@ export function gram_correlate(n: i32, centred: i32, ridge: f64, slack: f64, G: 
     const own = load<f64>(G + (a >>> 3) * bytes + a);
     store<f64>(sums + a, 1 / sqrt(max<f64>(0, own) + ridge));
   }
-  // Rows of the result are shorter, so a row is read before it is overwritten.
+  // Writing in place is safe: output rows are shorter than input rows, so writes never overtake reads.
   let out = G;
   for (let a: usize = 0; a < <usize>n << 3; a += 8) {
     const row = G + (a >>> 3) * bytes;

@@ -118,8 +118,8 @@ export function f32_sum_squares(n: i32, x: usize): f64 {
 }
 
 /**
- * Returns the index at which the running sum of c[i] x[i] ≥ 0 exceeds `share`. With `share` uniform below the total,
- * this draws i in proportion to c[i] x[i]. `weights` holds c (f64), or is 0 for c = 1.
+ * Draws an index i in proportion to c[i] x[i] ≥ 0: returns the first i at which the running sum exceeds `share`.
+ * share: a uniform random number between 0 and the total. `weights` holds c (f64), or is 0 for c = 1.
  */
 export function f32_draw(n: i32, x: usize, weights: usize, share: f64): i32 {
   let last = 0;

@@ -44,7 +44,7 @@ export function block_active(count: i32, g: usize, u: usize, l1: usize, list: us
   return <i32>found;
 }
 
-/** Copies the listed rows and columns of G to a matrix with stride `outStride`. Cells from `count` on are 0. */
+/** Copies the listed rows and columns of G to a matrix with stride `outStride`. Rows are padded with zeros. */
 export function block_gather(
   count: i32, list: usize, stride: i32, G: usize, outStride: i32, out: usize,
 ): void {

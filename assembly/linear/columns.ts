@@ -112,8 +112,11 @@ function term(entry: usize, v: usize, skip: usize): f64 {
 }
 
 /**
- * out[k] = Σ_i x_i,list[k] · v_i for k < count; v and out are f64. With a list, pass `place` as `map`. If `list` is 0,
- * pass `order` as `map`, and the sums go to out[order[k]]. `order` and `starts` then point at the first position.
+ * Dot products of `count` sparse columns with v; v and out are f64.
+ *
+ *   with a list   out[k] = column list[k] · v. Pass `place` as `map`
+ *   `list` 0      out[order[k]] = column order[k] · v. Pass `order` as `map`; both `map` and `starts` must point
+ *                 at the first position to process
  */
 export function columns_dots_sparse(
   count: i32, list: usize, map: usize, starts: usize, entries: usize, v: usize, out: usize,

@@ -73,8 +73,8 @@ export function gram_compact(count: i32, list: usize, places: usize, cursor: usi
 }
 
 /**
- * Entries of byRow per tile: a quarter of the core's cache. All rows of G use one tile before the next begins, so that
- * the tile stays in cache.
+ * Number of byRow entries in a tile, which fills a quarter of a core's cache. Each tile is applied to all rows of G
+ * before the next tile is read, so that it stays in the cache.
  */
 const TILE: i32 = 1 << 15;
 

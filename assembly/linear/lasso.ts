@@ -187,8 +187,8 @@ export function lasso_screen(
 }
 
 /**
- * Finds the variables that have no slot and |c| > λ₁ ω. Writes their indices to `out` and |c| − λ₁ ω to `priorities`.
- * Returns their count.
+ * Finds the variables outside the block (without a slot) that violate optimality, |c| > λ₁ ω. Writes their indices to
+ * `out` and |c| − λ₁ ω to `priorities`. Returns their count.
  */
 export function lasso_violators(
   count: i32, list: usize, l1: f64,

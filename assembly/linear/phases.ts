@@ -30,7 +30,7 @@ export function phase_residuals(n: i32, mean: f64, y: usize, u: usize): void {
   }
 }
 
-/** Adds Σ (u + t)²/2, Σ u + t and Σ (u + t) y to the f64 at `sums`. */
+/** Adds Σ (u + t)²/2, Σ (u + t) and Σ (u + t) y to the three f64 at `sums`. */
 export function phase_square_sums(n: i32, t: f64, y: usize, u: usize, sums: usize): void {
   const tv = f64x2.splat(t);
   let squares = f64x2.splat(0), slopes = squares, products = squares;
@@ -74,7 +74,7 @@ export function phase_logistic_slopes(
     curvature += c * (e * inverse * inverse);
     if (own > 0) mass1 += a;
     else mass0 += a;
-    // H(a) = f + a m. It is 0 where a is 0 and m is infinite.
+    // The entropy is H(a) = f + a m. The test avoids 0 · ∞ for an infinite margin m.
     entropy += f + (a > 0 ? a * m : 0);
     store<f64>(g, own > 0 ? -s1 * a : s0 * a);
     y += 8;

@@ -2,13 +2,13 @@
 // the steps of the columns and of the intercept undo each other, and a diagonal preconditioner does not help.
 //
 // The intercept b is replaced by b' = b + m·w, where m_j is the mean of column j, weighted by the rows' curvatures s.
-// In these terms columns are centred, and b' does not depend on them. M is the diagonal of the curvature matrix in
-// these terms:
+// This change of variables centres the columns, and decouples the intercept from them. M is the diagonal of the
+// curvature matrix in the new variables:
 //
 //   D_j = Σ s (x_j − m_j)² + l2   of column j      S = Σ s   of b'
 //   M⁻¹ r:  y_j = (r_j − m_j r_b) / D_j            y_b = r_b / S − m·y
 
-/** D_j is at least this share of Σ s x_j², as rounding errors hide smaller differences. */
+/** Lower bound of D_j, as a fraction of Σ s x_j². A smaller D_j would be lost in rounding errors. */
 const LEAST: f64 = 1e-7;
 
 /** Replaces Σ s x_j in `means` with m_j, and Σ s x_j² + l2 in `diagonal` with D_j. means[d] holds S and is kept. */

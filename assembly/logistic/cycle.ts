@@ -45,7 +45,7 @@ export function logistic_cycle(
     off += value > 0 ? abs(slope + l1) : value < 0 ? abs(slope - l1) : abs(slope) - l1;
     store<i32>(list + kept, <i32>j);
     kept += 4;
-    // 1e-12 keeps the step of a column without curvature finite. The next quadratic model corrects that step.
+    // 1e-12 avoids dividing by a curvature of 0. The next quadratic model corrects the resulting step.
     const curvature = load<f64>(diagonal + at) + l2 + 1e-12;
     const aim = curvature * value - slope;
     const size = max<f64>(0, abs(aim) - l1) / curvature;

@@ -171,7 +171,7 @@ export function gram_square(k: i32, parts: i32, bytes: usize, x: usize, stride: 
     for (; at < cells; at += 4) store<f32>(x + at, load<f32>(x + at) + load<f32>(part + at));
   }
   const rowBytes = <usize>stride << 2;
-  // Goes in tiles of 16 rows, as the mirrored cells of 16 rows lie in the same cache lines.
+  // Mirrors 16 rows at a time: transposed, their cells are adjacent and share cache lines.
   for (let top: usize = 0; top < <usize>k; top += 16) {
     const last = min<usize>(top + 16, <usize>k);
     for (let a = top; a < last; a++) {

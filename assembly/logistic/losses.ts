@@ -137,7 +137,7 @@ export function losses_evaluate(
     }
     add(sums + 24, bend);
     const to = u < 0 ? g + apart : g;
-    // With a margin loss most rows have no slope.
+    // With a margin loss, most rows have slope 0 and can be skipped.
     if (u != 0) addRow(n, columns, values, d, scale, u, to);
     add(to + last, u);
   }

@@ -50,8 +50,8 @@ function curvatureOf(m: v128, e: v128, inverse: v128, moved: v128): v128 {
 @inline
 function slopesOf(count: i32, directory: usize, c0: f64, c1: f64, z: usize, h: usize, u: usize, sums: usize): void {
   const zero = f64x2.splat(0), one = f64x2.splat(1);
-  // ln Π (1 + e) for each class needs fewer logarithms than Σ ln (1 + e). If all e are tiny, the series is used,
-  // because 1 + e would lose their digits.
+  // Σ ln (1 + e) is computed as ln Π (1 + e), which takes one logarithm per class. If all e are tiny, 1 + e would
+  // lose precision, so the Taylor series is used instead.
   let factors1 = one, factors0 = one, series = zero, largest = zero;
   let straight = zero, energy = zero, wrong = zero, curvature = zero;
   for (let i = 0; i < count; i += 2) {
@@ -76,7 +76,7 @@ function slopesOf(count: i32, directory: usize, c0: f64, c1: f64, z: usize, h: u
     term = f64x2.sub(one, f64x2.mul(e, term));
     series = f64x2.add(series, f64x2.mul(weight, f64x2.mul(e, term)));
     straight = f64x2.add(straight, f64x2.mul(weight, f64x2.max(zero, f64x2.neg(m))));
-    // For a huge m, a is practically 0, and so is a·m. The limit avoids 0 · ∞.
+    // Clamping m avoids 0 · ∞. It is safe: for a huge m, both a and a·m are practically 0.
     energy = f64x2.add(energy, f64x2.mul(mass, f64x2.min(m, f64x2.splat(1e3))));
     // A score of 0 predicts the first class.
     const right = v128.bitselect(f64x2.gt(score, zero), f64x2.le(score, zero), positive);

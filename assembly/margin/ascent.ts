@@ -71,7 +71,10 @@ function lowOf(y: f64, c: f64, wanted: i32, squared: i32): f64 {
   return wanted == NUMBERS || y < 0 ? (squared ? -1e300 : -c) : 0;
 }
 
-/** The dual's steepest feasible slope in β. A negative value means that β is optimal at a bound, by that margin. */
+/**
+ * Optimality violation of β: the dual's largest slope in a direction in which β may move. It is negative if every
+ * allowed move would lower the dual, as when β is held at a bound.
+ */
 // @ts-ignore: decorator
 @inline
 function violationOf(g: f64, beta: f64, low: f64, high: f64, epsilon: f64): f64 {
@@ -219,7 +222,7 @@ export function margin_measure(
   return <i32>((next - list) >> 2);
 }
 
-/** out ← the nearest f32 values, as f64. */
+/** out ← x rounded to f32 precision. Both arrays are f64. */
 export function weights_round(n: i32, x: usize, out: usize): void {
   for (let i: usize = 0; i < <usize>n << 3; i += 8) store<f64>(out + i, <f64><f32>load<f64>(x + i));
 }

@@ -150,7 +150,8 @@ export function classes_ascent(
       }
       met += gapOf(own, most, u, a);
       leaveOut(own, y, least - limit, u, a);
-      // The lower bound on q keeps Σ α accurate for rows with a norm near 0, whose α moves to one class.
+      // For a row with a norm near 0, dividing by q would make Σ α inaccurate, so q has a lower bound. All of such
+      // a row's α moves to one class.
       const q = max<f64>(share * (load<f64>(norms + (<usize>row << 3)) + boost), 1e-7 / c);
       if (violation > 1e-12) {
         worst = max<f64>(worst, violation);

@@ -111,7 +111,7 @@ export function openPairs(storage: i32, entry: usize, d: i32, scale: f32, work: 
   const n = openRow(storage, entry, d, scale, work), values = work + (<usize>(d + 16) << 2);
   if (rowColumns(storage, entry, work) != work) {
     const from = rowColumns(storage, entry, work), to = rowValues(storage, entry, d, work);
-    // Rows are short, so a loop beats the call overhead of memory.copy. `work` has room for the overshoot.
+    // For short rows a loop is faster than memory.copy. It may copy past the row's end; `work` has room for that.
     for (let at: usize = 0; at < <usize>n << 2; at += 16) {
       v128.store(work + at, v128.load(from + at));
       v128.store(values + at, v128.load(to + at));

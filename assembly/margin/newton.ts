@@ -11,7 +11,7 @@ import { openRow, rowColumns, rowValues } from '../data';
 import { excessOf, labelOf } from './ascent';
 import { addTo, openPairs, scoreOf } from './interior';
 
-/** q ← x·w + w_d. `first` also sets z ← 0: the starting point is treated as a step from 0. */
+/** q ← x·w + w_d. If `first` is set, also z ← 0, so that the starting point counts as a step from 0. */
 export function newton_score(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, first: i32, w: usize, z: usize, work: usize,
 ): void {

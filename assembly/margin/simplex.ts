@@ -5,7 +5,7 @@ import { hsum64 } from '../simd';
 
 export const OUT: f64 = -1;
 
-/** Lower than any score. Pads a row of scores. */
+/** Padding value for a row of scores, lower than any real score. */
 export const LEAST: f64 = -1e300;
 
 // @ts-ignore: decorator

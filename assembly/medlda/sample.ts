@@ -140,10 +140,10 @@ function addUp(bytes: usize, beta: v128, row: usize, factors: usize, running: us
 function topicAt(x: f64, bytes: usize, running: usize): i32 {
   const ends = running + bytes - 16;
   const a = <f64>load<f32>(ends), b = <f64>load<f32>(ends, 4), c = <f64>load<f32>(ends, 8);
-  // Products with 0 and 1 are faster than branches that cannot be predicted.
+  // Picks the lane by multiplying with 0/1 flags, which is faster than unpredictable branches.
   const in1 = <i32>(x >= a), in2 = <i32>(x >= a + b), in3 = <i32>(x >= a + b + c);
   const lane = <usize>(in1 + in2 + in3), rest = x - (<f64>in1 * a + <f64>in2 * b + <f64>in3 * c);
-  // Stays below the lane's sum despite rounding errors, so that the chosen topic has a positive weight.
+  // Clamps `rest` just below the lane's sum, so that rounding cannot select a topic of weight 0.
   const limit = f32x4.splat(min<f32>(<f32>rest, load<f32>(ends + (lane << 2)) * <f32>0.9999999));
   let passed = i32x4.splat(0);
   for (let at: usize = 0; at < bytes; at += 16) {

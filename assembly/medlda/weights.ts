@@ -17,8 +17,8 @@ const LEAST: f64 = 1e-6;
 
 /**
  * Draws λ, where λ⁻¹ is inverse Gaussian with mean 1/m and shape 1, by the method of Michael, Schucany and Haas
- * (1976). Their sample is a root x of a quadratic equation, or m⁻²/x. Written for 1/x, the formulas have no
- * cancellation and also hold for m = 0, where λ has a χ² distribution.
+ * (1976). The method solves a quadratic equation, and returns either its root x or m⁻²/x. This code computes 1/x
+ * directly, which avoids cancellation and also works for m = 0, where λ has a χ² distribution.
  */
 // @ts-ignore: decorator
 @inline

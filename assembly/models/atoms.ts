@@ -69,7 +69,7 @@ export function codes_pursue(
         store<f64>(L + (<usize>i << 3), value);
         rest -= value * value;
       }
-      // An atom that is a combination of the chosen ones adds nothing.
+      // Stops if the new atom is linearly dependent on the chosen ones: it cannot improve the fit.
       if (rest <= 1e-6 * <f64>load<f32>(g + best)) break;
       store<f64>(L + (<usize>m << 3), sqrt(rest));
       store<u32>(chosen + (<usize>m << 2), <u32>best);

@@ -77,7 +77,7 @@ export function descendGroups(
   for (let sweep = 0; sweep < sweeps; sweep++) {
     for (let t: usize = 0, row = G; t < <usize>k << 2; t += 4, row += bytes) {
       const own = load<f32>(row + t), size = own + l2;
-      // A vector of zeros contributes nothing, so its codes stay.
+      // If vector t of V is all zeros, its codes have no effect and are left unchanged.
       if (!(size > 0)) continue;
       const sizes = f32x4.splat(size), owns = f32x4.splat(own);
       for (let group = work; group < end; group += each) {

@@ -45,7 +45,7 @@ export function valueOf(k: i32, l1: f32, l2: f32, a: usize, w: usize, g: usize):
   return sum;
 }
 
-/** The best value of one code with all other codes fixed. free: `size` times the best value without l1. */
+/** The best value of one code with the others fixed: `free` soft-thresholded by l1, divided by the curvature `size`. */
 // @ts-ignore: decorator
 @inline
 export function bestCode(free: f32, size: f32, nonnegative: i32, l1: f32): f32 {
@@ -87,7 +87,7 @@ export function codes_descend(
       let fall: f32 = 0, row = G;
       for (let t: usize = 0; t < <usize>k << 2; t += 4, row += bytes) {
         const own = load<f32>(row + t), size = own + l2, w = load<f32>(W + t);
-        // A vector of zeros contributes nothing, so its codes stay.
+        // If vector t of V is all zeros, its code has no effect and is left unchanged.
         if (!(size > 0)) continue;
         const to = bestCode(own * w - load<f32>(g + t), size, nonnegative, l1);
         const step = to - w;

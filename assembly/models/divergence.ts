@@ -59,7 +59,7 @@ export function divergence_rows(
   return total;
 }
 
-/** H ← h N / (weights + l1 + l2 h) */
+/** Multiplicative update of each element h of H: h ← h N / (weights + l1 + l2 h). */
 export function divergence_columns(
   d: i32, width: i32, l1: f32, l2: f32, N: usize, weights: usize, H: usize,
 ): void {

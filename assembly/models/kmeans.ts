@@ -1,4 +1,4 @@
-// K-means: finds the nearest centre of each row. Column j is multiplied by s_j.
+// K-means: finds the nearest centre of each row. In all distances, column j is scaled by a factor s_j.
 //
 //   ‖s (x − c)‖² = ‖s (x − m)‖² − 2 z      z = Σ_j s_j² (c_j − m_j) (x_j − (c_j + m_j)/2)      m: any point
 //

@@ -1,5 +1,5 @@
-// Models which items users choose. Subspace iteration over the ratings finds item factors a_i, whose dot products tell
-// which items are chosen together.
+// Predicts the items a user chooses. Subspace iteration over the ratings finds item factors a_i, whose dot products
+// tell which items are chosen together.
 //
 //   x_ui = ½ + v / (1 + 2 |v|)        u's preference for i, from the normalized rating v; 0 if not chosen
 //   min ½ ‖X − X A Aᵀ‖² + λ ‖A‖²      its minimum: A = V √(1 − λ/w), w the largest eigenvalues of XᵀX, V their vectors
@@ -51,7 +51,7 @@ function addChoices(
       for (let at: usize = 0; at < bytes; at += 16) {
         const y = v128.load(p + at);
         if (toItems) {
-          // Sequential updates, because past the last rating several of the four can be the same row.
+          // Each row is stored before the next is loaded: in an incomplete batch, q0 … q3 can be the same row.
           v128.store(q0 + at, madd(x0, y, v128.load(q0 + at)));
           v128.store(q1 + at, madd(x1, y, v128.load(q1 + at)));
           v128.store(q2 + at, madd(x2, y, v128.load(q2 + at)));
@@ -131,7 +131,7 @@ export function mf_choice_turn(n: i32, rowBytes: i32, rows: usize, turn: usize, 
 export function mf_choice_scores(n: i32, rowBytes: i32, rows: usize): void {
   const bytes = <usize>rowBytes;
   for (let q = rows; n > 0; n--, q += bytes) {
-    // ‖a_i‖ is below 1, except for rounding errors.
+    // In theory ‖a_i‖ < 1. The lower bound keeps the divisor positive despite rounding errors.
     const by = f32x4.splat(1 / max<f32>(1 - squares(q, bytes), 1e-3));
     for (let at: usize = 0; at < bytes; at += 16) v128.store(q + at, f32x4.mul(by, v128.load(q + at)));
   }

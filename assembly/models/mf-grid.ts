@@ -205,7 +205,7 @@ export function mf_item_sums(
   }
 }
 
-/** Adds value − bias of the item to sums[user], f64, for all ratings of a block, in the order of the runs. */
+/** sums[user] (f64) += value − item bias, for each rating of a block, in the order of the runs. */
 export function mf_user_sums(
   runCount: i32, rowBytes: i32, runs: usize, ix: usize, values: usize,
   items: usize, sums: usize, code: usize,
@@ -305,7 +305,7 @@ export function mf_lay(
   const begin = list, bytes = <usize>lanes << 2;
   for (let id = first; id < last;) {
     // Rows are scattered in memory. Finding 64 addresses first lets the processor overlap their cache misses. Each
-    // address is parked where its row will be copied.
+    // address is stored temporarily in `out`, at the place that its row will be copied to.
     const next = min(last, id + 64);
     let end = out;
     for (; id < next; id++) {

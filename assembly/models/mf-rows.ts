@@ -112,7 +112,7 @@ export function mf_rows(
   const otherBytes = <usize>load<i32>(plan, 8);
   const fixed = load<i32>(plan, 16), free = load<i32>(plan, 20);
   const nonNegative = load<i32>(plan, 24) & 1, perRating = load<i32>(plan, 24) & 2;
-  // A row whose gathered ratings fit into `room` bytes is gathered only once.
+  // Size of the gather buffer in bytes. If all of a row's ratings fit, they are gathered once and reused.
   const room = <usize>load<i32>(plan, 28);
   const lambda = load<f32>(plan, 32), omega = load<f32>(plan, 36);
   const own = load<usize>(plan, 40), other = load<usize>(plan, 44);

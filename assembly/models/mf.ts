@@ -90,7 +90,7 @@ function batch(
   const v2 = f32x4.mul(v128.shuffle<f32>(v, v, 2, 2, 2, 2), v128.load32_splat(bases + (i2 << 2)));
   const v3 = f32x4.mul(v128.shuffle<f32>(v, v, 3, 3, 3, 3), v128.load32_splat(bases + (i3 << 2)));
 
-  // Only vector 0 has masked lanes.
+  // The first SIMD vector is handled separately: only it can hold the constant 1, which must be masked out.
   x = v128.load(p);
   const learned = v128.and(x, itemLanes);
   let y = v128.load(q0);

@@ -231,7 +231,7 @@ export function near_find(
   }
 }
 
-/** Minimum weight of a vote, so that a neighbour tied with the first non-voting point still counts. */
+/** Minimum weight of a vote. Without it, a neighbour as far away as `next` (see weightOf) would not count. */
 const LEAST: f32 = 1e-3;
 
 /**

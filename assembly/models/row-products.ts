@@ -19,7 +19,7 @@ function splat<T>(values: usize): v128 {
   return sizeof<T>() == 4 ? v128.load32_splat(values) : f64x2.splat(<f64>load<f32>(values));
 }
 
-/** Like splat, for the value after this one. Its offset is a constant in the instruction. */
+/** Like splat, for values[1]. The offset is encoded in the load instruction, which saves an addition. */
 // @ts-ignore: decorator
 @inline
 function splatNext<T>(values: usize): v128 {

@@ -87,7 +87,7 @@ export function codes_settle(
       let moved: f32 = 0, all: f32 = 0, m: usize = 0, isSame = true, from = G;
       for (let t: usize = 0; t < <usize>k << 2; t += 4, from += bytes) {
         const own = load<f32>(from + t), size = own + l2, w = load<f32>(W + t);
-        // A vector of zeros contributes nothing, so its codes stay.
+        // If vector t of V is all zeros, its code has no effect and is left unchanged.
         if (!(size > 0)) continue;
         const to = bestCode(own * w - load<f32>(g + t), size, nonnegative, l1);
         if (to != 0) {

@@ -77,7 +77,8 @@ function newtonStep(
     s1 = madd(pi, hi, s1);
     s2 = madd(pi, D, s2);
   }
-  // 1 − q Σ p²D = Σ pD, because Σ p = 1. If q is large, the left side would lose all digits by cancellation.
+  // The Sherman-Morrison denominator is 1 − q Σ p²D, which loses all digits by cancellation if q is large. It is
+  // computed as Σ pD instead, which is equal because Σ p = 1.
   const rank1 = f32x4.splat((q * hsum(s1)) / hsum(s2));
   let low = f32x4.splat(1e30), high = f32x4.splat(-1e30);
   const tiny = f32x4.splat(1e-6);

@@ -218,7 +218,7 @@ export function mlr_evaluate(
   }
 }
 
-/** −rate · f (G − m G_b) − share · f · decay · w for one vector of a row. */
+/** The step of mlr_sgd_step for one SIMD vector of a row: −rate · f (G − m G_b) − share · f · decay · w. */
 // @ts-ignore: decorator
 @inline
 function centredStep(r: v128, keep: v128, m: v128, g: v128, sum: v128, w: v128): v128 {

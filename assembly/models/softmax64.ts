@@ -164,7 +164,7 @@ export function softmax_curvature(
     store<i32>(columns + (<usize>n << 2), d);
     store<f32>(values + (<usize>n << 2), 1);
     if (grams == 1) {
-      // Σ h = 1 − Σ p²
+      // All classes share one matrix, so the row is weighted by their mean curvature, Σ h / K = (1 − Σ p²) / K.
       addOuter(n + 1, columns, values, total(bytes, h) / K, d + 1, G);
     } else {
       for (let k: usize = 0; k < <usize>grams; k++) {

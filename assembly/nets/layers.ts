@@ -113,7 +113,7 @@ function sigmoid4(x: v128): v128 {
   return f32x4.div(f32x4.splat(1), f32x4.add(f32x4.splat(1), exp4(f32x4.neg(x))));
 }
 
-/** σ(2u) with u = √(2/π) (x + 0.044715 x³). GELU is x σ(2u): Hendrycks and Gimpel 2016. */
+/** The factor σ(2u) in GELU(x) = x σ(2u), where u = √(2/π) (x + 0.044715 x³) (Hendrycks and Gimpel 2016). */
 // @ts-ignore: decorator
 @inline
 function geluShare(x: v128): v128 {

@@ -16,7 +16,7 @@ const PLAIN: i32 = 0;
 const SQUARES: i32 = 1;
 const PRODUCTS: i32 = 2;
 
-/** Adds the term of a value to the sum of its column. */
+/** Returns `sum` plus z, (z − mean)² or z · other, depending on `kind`. z is loaded from `at`. */
 // @ts-ignore: decorator
 @inline
 function step(kind: i32, sum: v128, at: usize, mean: v128, other: usize): v128 {

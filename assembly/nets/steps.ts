@@ -9,7 +9,7 @@
 import { isHeldOut } from '../math';
 import { madd } from '../simd';
 
-/** Replaces a gradient by its change. Returns false if the change is not finite. */
+/** Overwrites the gradient at G with the weight update `change`. Returns false if the update is not finite. */
 // @ts-ignore: decorator
 @inline
 function take(change: v128, apply: i32, w: usize, G: usize): bool {

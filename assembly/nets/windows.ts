@@ -166,7 +166,7 @@ export function net_conv_back(
   }
 }
 
-/** Packs a gemm strip with the inputs that the weights [first, first + count) multiply, in `depth` windows. */
+/** Packs a gemm strip: for each of `depth` windows, the input values under the weights [first, first + count). */
 function packWeights(
   run: i32, below: usize, first: i32, count: i32, depth: i32, places: usize, images: usize, strip: usize,
 ): void {

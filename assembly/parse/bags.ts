@@ -17,7 +17,7 @@ export function countOf(value: f64, countMax: i32): i32 {
   return value >= 0 && value <= <f64>countMax && value == floor(value) ? <i32>value : -1;
 }
 
-/** Reports an error for the text at `at`, which is not `word:`. Its digits end at p. */
+/** Reports that the text at `at` does not have the form `word:`. p: the end of its leading digits. */
 function refuseWord(state: usize, at: usize, p: usize, line: i32): i32 {
   const bare = p > at && (isBlank(load<u8>(p)) || lineEnd(p) != 0);
   return refuse(state, bare ? NO_COLON : BAD_INDEX, at, line, 0);
@@ -148,7 +148,7 @@ export function i32_total(n: i32, x: usize): f64 {
   return a;
 }
 
-/** The next smaller gap of the Shell sort: 1, 4, 10, 23, 57, 132, 301, 701, then growing by a factor of 2.25. */
+/** The next smaller Shell sort gap. The gaps are 1, 4, 10, 23, 57, 132, 301, 701, and then grow by a factor of 2.25. */
 function nextGap(gap: i32): i32 {
   if (gap > 701) return max(701, <i32>(<i64>gap * 4 / 9));
   if (gap > 57) return gap > 301 ? 301 : gap > 132 ? 132 : 57;

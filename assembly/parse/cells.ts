@@ -26,7 +26,7 @@ export function cellEnd(state: usize): usize {
 export function wideBlank(p: usize): usize {
   const c: u32 = load<u8>(p), pair: u32 = load<u16>(p, 1);
   if (c == 0xc2) return (pair & 255) == 0xa0 || (pair & 255) == 0xad ? 2 : 0;
-  // e2 80 80 … 8f, e2 80 a8 … af, e2 81 a0 … af
+  // Spaces and invisible marks: U+2000 … 200F, U+2028 … 202F and U+2060 … 206F.
   if (c == 0xe2) {
     const last = pair >> 8;
     if ((pair & 255) == 0x80) return last <= 0x8f || last - 0xa8 <= 7 ? 3 : 0;
@@ -216,7 +216,7 @@ export function small(at: usize, end: usize): u64 {
   const bytes = end - at;
   if (bytes == 0 || bytes > 8) return 0;
   const w = load<u64>(at) & (<u64>-1 >> (<u64>(8 - bytes) << 3));
-  // Adds 32 to bytes from A to Z, which `upper` marks with bit 7.
+  // Lower-cases all 8 bytes at once: `upper` has bit 7 set in each byte from A to Z, so upper >> 2 adds 32 to these.
   const low = w & 0x7f7f7f7f7f7f7f7f;
   const upper = (low + 0x3f3f3f3f3f3f3f3f) & ~(low + 0x2525252525252525) & ~w & 0x8080808080808080;
   return w + (upper >> 2);

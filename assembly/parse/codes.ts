@@ -95,7 +95,10 @@ export function isComment(p: usize, sign: u32): bool {
   return sign != 0 && load<u8>(p) == sign && !isCell(p, sign);
 }
 
-/** True if the line only looks like a comment: a path, or a spreadsheet error (#N/A, #NV, #DIV/0!, #NAME?). */
+/**
+ * True if a line is data although it starts with the comment sign: a path such as /home, or a spreadsheet error (#N/A,
+ * #NV, #DIV/0!, #NAME?).
+ */
 function isCell(p: usize, sign: u32): bool {
   let q = p + 1, c: u32 = load<u8>(q);
   if (sign == 47) return c != 47;

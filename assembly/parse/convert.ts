@@ -149,7 +149,7 @@ export function csr_scatter(
 
 /**
  * Adds 1 to counts[row[i] − base] for each entry whose column is below `columns`. Returns the number of entries dropped
- * for their column.
+ * because their column is too large.
  */
 export function csr_count_entries(
   n: i32, base: i32, rows: i32, columns: i32, row: usize, column: usize, counts: usize,

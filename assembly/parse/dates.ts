@@ -195,7 +195,7 @@ function clockShare(p: usize, end: usize, plain: bool): f64 {
     hours = (hours % 12) + (half == 112 ? 12 : 0);
     p = blanksAt(behind, end);
   }
-  // 24:00 ends a day.
+  // 24:00 is allowed, as the end of the day.
   if (hours * 60 + minutes > 1440 || minutes > 59 || seconds >= 61) return NaN;
   const zone = zoneMinutes(p, withoutName(p, end));
   return (<f64>(hours * 3600 + minutes * 60) + seconds - zone * 60) / DAY_SECONDS;
@@ -207,7 +207,7 @@ function clockShare(p: usize, end: usize, plain: bool): f64 {
  */
 function timeShare(p: usize, end: usize): f64 {
   if (p == end) return 0;
-  // 2021. 3. 4. has a point after the day.
+  // Skips a point after the day, as in "2021. 3. 4."
   if (byteAt(p, end) == 46 && byteAt(p + 1, end) - 48 > 9) p++;
   if (p == end) return 0;
   const c = byteAt(p, end), letter = (c | 32) == 116;
@@ -220,8 +220,8 @@ function timeShare(p: usize, end: usize): f64 {
 }
 
 /**
- * Stores the days of a date, and returns its form. Returns 0 if the days are NaN or the caller does not allow the
- * form.
+ * Stores a parsed date (`days` since 1970) in the state, and returns `form`. Returns 0 if `days` is NaN or `form` is
+ * not among the allowed `forms`.
  */
 function keepDays(state: usize, forms: i32, form: i32, days: f64): i32 {
   if ((forms & form) == 0 || days != days) return 0;
@@ -251,7 +251,7 @@ function monthNamed(p: usize, word: i32, end: usize, forms: i32, state: usize): 
   const behind = p + (word >> 4);
   p = nextPart(behind, end);
   let n = digitsAt(p, end);
-  // Mar-01 is how spreadsheets write a month.
+  // Spreadsheets write March 2001 as Mar-01, so the two digits are a year.
   if (n == 2 && p + 2 == end && p == behind + 1 && load<u8>(behind) == 45) {
     return keepDays(state, forms, MONTH_ONLY, daysOf(yearAt(p, 2), month, 1));
   }
@@ -344,7 +344,7 @@ const MONTH_PART: i32 = 2;
 
 /** Converts `days` from UTC back to local time, if the date's text [p, end) has a time zone after its first colon. */
 export function localDays(days: f64, p: usize, end: usize): f64 {
-  // Most dates are too short for a time, or end in 12:30:05.
+  // Fast paths for texts without a time zone: too short to have a time, or ending in hh:mm:ss.
   if (end - p <= 10) return days;
   if ((digitBits(end - 8) & 0xff) == 0xdb && load<u8>(end - 6) == 58 && load<u8>(end - 3) == 58) return days;
   while (p < end && load<u8>(p) != 58) p++;

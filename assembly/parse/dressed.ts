@@ -48,7 +48,7 @@ function undress(at: usize, end: usize, state: usize, decimal: u32): usize {
   }
   while (end > at && isDressing(load<u8>(end - 1))) end--;
   if (sign != INSIDE) {
-    // The comma of 1.299,- is a decimal sign.
+    // In a price like "1.299,-", the sign before the dash must be the decimal sign.
     const cents = withoutCents(at, end);
     if (cents < end && load<u8>(cents) != decimal) return 0;
     if (cents == end && sign == 0 && end - at > 1 && load<u8>(end - 1) == 45) {
@@ -88,7 +88,7 @@ function undress(at: usize, end: usize, state: usize, decimal: u32): usize {
     }
     const isPair = c == 44 && groups > 0 && run == 2;
     if (!isGrouping(c, decimal) || run == 0 || run > 3 || (groups > 0 && run != 3 && !isPair)) return 0;
-    // In 0,125 the comma does not separate thousands.
+    // Rejects a first group with a leading 0: the comma in 0,125 cannot be a thousands separator.
     if (groups == 0 && load<u8>(at - run) == 48) return 0;
     if (groups == 0) leading = run;
     pairs += i32(isPair);

@@ -65,7 +65,10 @@ export function ids_slots(table: usize, slots: usize, count: u32): void {
   store<u32>(table, <u32>slots, 8);
 }
 
-/** Returns the entry of the text [at, at + bytes) in a block's table. The slots must have room to double. */
+/**
+ * Returns the entry of the text [at, at + bytes) in a block's table, and adds it if it is new. The slot array doubles
+ * in place when it is half full, so the caller must reserve room for that.
+ */
 @inline
 export function blockId(table: usize, at: usize, bytes: i32): i32 {
   const mask = load<u32>(table, 4);
@@ -85,7 +88,7 @@ export function ids_merge(block: usize, table: usize, numbers: usize): void {
   }
 }
 
-/** numbers[i] ← the entry of line i of [p, end), which is added if it is new. */
+/** Looks up each line of [p, end) in the table, adding new texts. numbers[i] gets the entry of line i. */
 export function ids_lines(p: usize, end: usize, table: usize, numbers: usize): void {
   while (p < end) {
     let q = p;

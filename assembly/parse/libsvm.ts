@@ -42,7 +42,7 @@ function readText(p: usize, state: usize, numeric: i32, line: i32): usize {
 function readLabel(p: usize, state: usize, numeric: i32, line: i32): usize {
   const end = readNumber(p, state);
   if (end == 0 || !isEnd(end)) return readText(p, state, numeric, line);
-  // If a colon follows, also after blanks, the number is the index of an entry.
+  // A number followed by a colon, even after blanks, is a feature index: the line has no label.
   const next: u32 = load<u8>(end, 1);
   if ((next == COLON || isBlank(next)) && load<u8>(skipBlanks(end)) == COLON) return p;
   if (fits(<f32>load<f64>(state, NUMBER))) return end;
@@ -64,7 +64,7 @@ function queryAt(p: usize): usize {
   return load<u8>(p) == COLON ? skipBlanks(p + 1) : 0;
 }
 
-/** Reports an error for the text at `at`, which is not `index:`. Its digits end at p. */
+/** Reports that the text at `at` does not have the form `index:`. p: the end of its leading digits. */
 function refuseIndex(state: usize, at: usize, p: usize, line: i32): i32 {
   return refuse(state, p > at && isEnd(p) ? NO_COLON : BAD_INDEX, at, line, 0);
 }

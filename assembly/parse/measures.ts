@@ -65,7 +65,7 @@ export function aboutAt(p: usize, end: usize): usize {
   return next == 46 ? n + 1 : n;
 }
 
-/** True for ="12.5", which keeps spreadsheets from changing a cell. ="0125" is a code, and not a number. */
+/** True for a number in spreadsheet quoting, such as ="12.5". False for ="0125": a leading zero marks a code. */
 function isFormula(at: usize, end: usize): bool {
   if (end - at < 4 || load<u16>(at) != 0x223d || load<u8>(end - 1) != 34) return false;
   return load<u8>(at, 2) != 48 || <u32>load<u8>(at, 3) - 48 > 9;
@@ -159,7 +159,7 @@ export function splitMeasure(at: usize, end: usize, state: usize): bool {
   let p = at;
   if (at < end && isLetter(load<u8>(at))) {
     while (p < end && isLetter(load<u8>(p))) p++;
-    // The point of Rs.500 belongs to the unit.
+    // Skips a point after the unit: Rs.500 is 500, not 0.5.
     return keepParts(state, p + i32(byteAt(p, end) == 46), end, at, p);
   }
   let hasDigit = false;

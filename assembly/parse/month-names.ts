@@ -27,7 +27,7 @@ const NAMES: usize = memory.data<u32>([
   0x766965, 0x10d, 0x736162, 0x08d, 0x646f6d, 0x10d,
 ]);
 const NAME_COUNT: usize = 60;
-/** jui and mar */
+/** The ambiguous prefixes "jui" (juin, juillet) and "mar" (March, mardi), as packed ASCII. */
 const JUI: u32 = 0x6a7569, MAR: u32 = 0x6d6172;
 
 /** Maps UTF-8 c3 80 … 9f, and likewise c3 a0 … bf, to the unaccented letter, or to 0. Never written. */
@@ -36,7 +36,7 @@ const PLAIN: usize = memory.data<u8>([
   0, 110, 111, 111, 111, 111, 111, 0, 0, 117, 117, 117, 117, 121, 0, 0,
 ]);
 
-/** The letter at p in lower case and without its accent, or 0. Letters of two bytes have an accent. */
+/** The letter at p in lower case and without its accent, or 0 for a non-letter. Accented letters take two bytes. */
 function letterAt(p: usize, end: usize): u32 {
   if (p >= end) return 0;
   const c: u32 = load<u8>(p);

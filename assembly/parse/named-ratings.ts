@@ -83,8 +83,8 @@ function readValue(from: usize, to: usize, delimiter: u32, state: usize, marks: 
   if (marks != 0 && knownValue(marks, from, to, state + NUMBER)) return DONE;
   let p = readNumber(from, state);
   if (p != 0 && p < to && load<u8>(p) == COMMA && digits(p + 1, to) && to > p + 1) {
-    // 3,5 is a number. 1,250 may be 1.25 or 1250, unless semicolons separate the fields: then all commas are decimal
-    // signs.
+    // "3,5" is read as 3.5. "1,250" is rejected, as it may mean 1.25 or 1250. With semicolons as delimiters, a comma
+    // is always a decimal sign.
     if (delimiter != 59 && to - p == 4 && load<u8>(from) != 48) return TWO_READINGS;
     store<u8>(p, 46);
     const next = readNumber(from, state);

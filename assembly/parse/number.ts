@@ -124,7 +124,7 @@ function lastBytes(n: i32): v128 {
 /** Converts 16 digits to an integer. The last digit is in lane 15. */
 @inline
 function sixteenDigits(d: v128): i64 {
-  // (a + 256 b) · (1 + 256 · 10) has 10 a + b in its upper byte.
+  // Combines adjacent digits a and b into 10 a + b, which is the upper byte of (a + 256 b) · (1 + 256 · 10).
   const pairs = i16x8.shr_u(i16x8.mul(d, v128.load(LANES + TENS)), 8);
   const fours = i32x4.dot_i16x8_s(pairs, v128.load(LANES + HUNDREDS));
   const eights = i32x4.dot_i16x8_s(i16x8.narrow_i32x4_s(fours, fours), v128.load(LANES + MYRIADS));
@@ -144,7 +144,7 @@ export function shortNumber(at: usize, end: usize): f64 {
   if (<u32>length > 16) return NaN;
   const zeros = v128.load(LANES + ZERO_DIGITS);
   const d = v128.and(i8x16.sub(v128.load(end - 16), zeros), lastBytes(length));
-  // Adding 118 sets the highest bit of bytes above 9.
+  // Finds the non-digits: adding 118 sets the highest bit of every byte above 9.
   const others = i8x16.bitmask(i8x16.add_sat_u(d, v128.load(LANES + OVER_NINE)));
   // Number of digits after the point; 16 without a point.
   const behind = clz((others << 1) | 1) - 15;

@@ -129,7 +129,7 @@ function noteNumber(facts: usize, value: f64, at: usize, end: usize): void {
   count(facts + NUMBERS);
   // A leading zero, as in 01234, suggests a code instead of a number.
   if (afterZero(at) <= 9 && at + 1 < end) count(facts + CODES);
-  // If commas are decimal signs, 1.234 may be 1234. That is not possible for 1.23, 0.125 and 1234.567.
+  // `grouped`: the point may be a thousands separator, as in 1.234, but not in 1.23, 0.125 or 1234.567.
   const first = load<u8>(at) < 48 ? at + 1 : at;
   const grouped = end - first - 5 <= 2 && load<u8>(end - 4) == 46 && load<u8>(first) != 48;
   if (!grouped && value != nearest(value) && hasPoint(at, end)) count(facts + FRACTIONS);
@@ -234,7 +234,7 @@ function noteText(facts: usize, at: usize, end: usize, often: i32, state: usize)
     if ((rest & 1) != 0) add(facts + FORMS + (form << 2), often);
   }
   if (forms != 0) noteDate(facts, at, end, forms, often, state);
-  // A date is never a number, and numbers do not begin with a letter.
+  // The text is tried as a number only if it is not a date and does not begin with a letter.
   else if ((first | 32) - 97 <= 25 || !noteNumberText(facts, at, end, often, state)) {
     noteMeasure(facts, at, end, often, state);
   }

@@ -136,8 +136,8 @@ export function pairs_turn(from: i32, to: i32, base: u32, cursors: usize): void 
 }
 
 /**
- * Keeps only the first entry of each pair in the block, with its own time, and stores the new count. Entries whose
- * value is below `least` are removed.
+ * Compacts a block to the first entry of each (user, item) pair, and stores the new count. The entry gets the merged
+ * rating but keeps its time. Pairs whose merged rating is below `least` are removed.
  */
 export function pairs_keep(
   block: usize, from: i32, to: i32, base: u32, how: i32,

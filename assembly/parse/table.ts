@@ -100,7 +100,7 @@ const AS_WORDS: i32 = 7;
 const AS_PART: i32 = 8;
 /** Days between two dates. Fields 8 and 20 (i32): the records of the first and the second date. */
 const AS_SINCE: i32 = 9;
-/** A known text in this cell marks a line that is not a data row. */
+/** The line is not a data row if this cell has one of the texts registered with table_know. */
 const AS_ROW: i32 = 10;
 const PLAN: usize = 32;
 
@@ -201,7 +201,7 @@ export function known(table: usize, column: i32, at: usize, end: usize): usize {
   return 0;
 }
 
-/** Stores the value of the text [at, end) of column 0. Returns false if the text is unknown. */
+/** Looks up the text [at, end) under column 0, and writes its value (f64) to `to`. Returns false if it is unknown. */
 export function knownValue(table: usize, at: usize, end: usize, to: usize): bool {
   const entry = known(table, 0, at, end);
   if (entry != 0) store<f64>(to, load<f64>(entry, 24));
@@ -218,8 +218,8 @@ function noteWrong(tally: usize, at: usize, end: usize, line: i32): void {
 }
 
 /**
- * Parses the cell [at, end) as a number by its plan record, or returns NaN. With the flag RECORDED, the record's form
- * only settles ambiguous texts. Otherwise the cell must have that form.
+ * Parses the cell [at, end) as a number, or returns NaN. The cell must use the decimal sign or date form given in its
+ * plan record, `todo`. With the flag RECORDED other forms are accepted too, and the given one is only tried first.
  */
 function valueOf(
   at: usize, end: usize, todo: usize, table: usize, column: i32, state: usize,

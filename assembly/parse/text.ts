@@ -75,7 +75,7 @@ function readCount(p: usize, end: usize, countMax: i32, state: usize): i32 {
   return countOf(load<f64>(state, NUMBER), countMax);
 }
 
-/** Bits of `lenient`. If an invalid date or label is ignored, its bit times PASSED is set in the notes. */
+/** Bits of `lenient`. Ignoring an invalid date or label sets the bit PASSED · DATES or PASSED · LABELS in the notes. */
 const DATES: i32 = 1, LABELS: i32 = 2;
 const PASSED: i32 = 2048;
 

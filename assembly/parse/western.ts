@@ -16,7 +16,7 @@ const SCRIPTS: usize = 19;
 
 /** NOTHING: the sign is left out. MORNING, AFTERNOON: am or pm is added after the time. */
 const NOTHING: u16 = 1, MORNING: u16 = 2, AFTERNOON: u16 = 3;
-/** TIME, for 時 and 分: a colon if digits follow. PART, for 年 and 月: a hyphen, without the blank after it. */
+/** TIME: 時 and 分 become a colon if digits follow. PART: 年 and 月 become a hyphen; a blank after them is dropped. */
 const TIME: u16 = 4, PART: u16 = 5;
 
 /** Pairs: a sign, and its replacement. Never written. */

@@ -64,7 +64,10 @@ function internWord(table: usize, at: usize, bytes: i32, hash: u32): i32 {
   return number;
 }
 
-/** Adds an entry; −1 if the table is complete or full. An overflow ends in an error, so counts are not rolled back. */
+/**
+ * Adds an entry and returns its number, or −1 if the table is complete or full. The table's counters are not rolled
+ * back after an overflow, because an overflow ends in an error anyway.
+ */
 function addEntry(table: usize, at: usize, bytes: i32, hash: u32): i32 {
   if (load<i32>(table, 48) != 0 || atomic.load<i32>(table, 8) != 0) return -1;
   const number = atomic.add<i32>(table, 1);
@@ -99,7 +102,7 @@ function hashOf(p: usize, end: usize): u32 {
   return hash;
 }
 
-/** Adds the words of [p, end), one a line, to the table without changing them. */
+/** Adds each line of [p, end) to the table as one word, verbatim. */
 export function words_intern(p: usize, end: usize, table: usize): void {
   while (p < end) {
     let q = p;
@@ -220,7 +223,10 @@ function behindMarkup(p: usize, end: usize): usize {
   return p;
 }
 
-/** Counts an entry in a document with n distinct entries so far. Returns the new n, or −1 if the output is full. */
+/**
+ * Counts one occurrence of the word `entry` in a document. n: the document's number of distinct words so far. Returns
+ * the new n, or −1 if the output is full.
+ */
 @inline
 function counted(entry: i32, where: usize, n: i32, entriesMax: i32, index: usize, count: usize): i32 {
   const cell = where + (<usize>entry << 2), known = load<i32>(cell);

@@ -61,7 +61,7 @@ function background(facts: usize, beta: f64, k: i32): f64 {
   return beta * load<f64>(facts + <usize>k * FACT, 8);
 }
 
-/** Binary search in `count` ascending f64, `step` bytes apart: the index of the first above x, else of the last. */
+/** Index of the first value above x among `count` ascending f64, `step` bytes apart; count − 1 if no value is. */
 // @ts-ignore: decorator
 @inline
 function above(count: i32, at: usize, step: usize, x: f64): i32 {
@@ -252,7 +252,7 @@ export function topics_mixture(
   return found;
 }
 
-/** Replaces particles without offspring by copies of particles with more than one. */
+/** Resampling step: overwrites each particle that has no offspring with a copy of one that has several. */
 function replace(
   plan: usize, m: i32, particles: i32, offspring: usize, counts: usize, z: usize, stride: usize,
 ): void {

@@ -123,13 +123,13 @@ function distinct(count: i32, keys: usize, zeros: i32, to: usize): i32 {
 
 /** Tails get smaller bins only above this many rows. With fewer rows, all bins are small anyway. */
 const MANY: i32 = 10_000;
-/** In the tails, a bin holds 1 + GROWTH × (rows between it and the nearer end) rows. */
+/** Growth of bin sizes in the tails: a bin that is r rows away from the nearer end holds 1 + GROWTH × r rows. */
 const GROWTH: f64 = 0.3;
 
 /**
- * Replaces the counts of n distinct values by weights (f32), which the bins then share equally. Returns their sum. A
- * value's weight is its count, scaled up near both ends. This gives extreme values their own bins: in heavy-tailed
- * columns they differ most.
+ * Replaces the counts of n distinct values by weights (f32), and returns their sum. Each bin later gets an equal share
+ * of this sum. A value's weight is its count, scaled up in both tails, so that extreme values get their own bins. In
+ * heavy-tailed columns, extreme values lie furthest apart.
  */
 function weigh(n: i32, all: i32, most: i32, pairs: usize): f64 {
   const usual = <f64>all / most;

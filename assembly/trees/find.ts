@@ -56,7 +56,7 @@ function note(job: usize, column: i32, bin: i32, missingLeft: i32, isSet: i32): 
   store<i32>(job, isSet, 100);
 }
 
-/** The node has no missing values, so their direction is undecided. */
+/** Value of "missing goes left" if the node has no missing values to decide it. */
 const UNKNOWN: i32 = 2;
 
 /** Safety factor for f32 rounding: there are about ten errors of 6e-8 each, and no cancellation. */
@@ -132,14 +132,14 @@ function findNumber(
 }
 
 /**
- * A category needs about this many rows before its own mean decides its rank. For splits by sets of categories, the
- * same number is added to λ.
+ * Smoothing for categorical splits. It is added to a category's H, which shrinks the mean of a category with fewer
+ * rows than this towards 0. It is also added to λ in the gain of these splits.
  */
 const CAUTION: f64 = 10;
 /**
- * Set splits overfit: n uninformative categories gain 2n/π times the noise by chance, because the best set takes all
- * categories with means above 0, and |z| has the mean √(2/π). Numeric splits also gain by chance, about as much as FREE
- * categories do, so only the excess is subtracted.
+ * 2/π, the gain per category that a categorical split gets by pure chance, in units of the noise variance. (The best
+ * set takes all categories with a mean above 0, and E|z| = √(2/π) for a standard normal z.) This gain is subtracted to
+ * limit overfitting. The first FREE categories are exempt, because numeric splits gain about that much by chance too.
  */
 const CHANCE: f64 = 0.6366197723675814;
 const FREE: f64 = 5;

@@ -71,7 +71,7 @@ export function forest_begin(job: usize, counts: usize, bag: usize, ends: usize,
   store<i32>(job + OPEN, 1);
   store<i32>(job + NODE_COUNT, 1);
   store<i32>(job + WORD_COUNT, 0);
-  // Categories are ordered once for the whole tree, as a node would have too few rows for that.
+  // Categories are ranked once per tree, because a single node has too few rows to rank them reliably.
   const all = <i32>(m >>> 2), order = place(job, ORDER);
   let isOpen = false;
   for (let i = 0; i < field(job, COLUMNS); i++) {
@@ -116,8 +116,8 @@ function open(job: usize, lo: i32, m: i32): bool {
 }
 
 /**
- * Draws columns until TRIES of them could split the node, and keeps the best split. If none of the first TRIES columns
- * can, the node becomes a leaf: splitting a few rows that differ only in rare columns would fit noise. Returns the
+ * Draws columns until TRIES of them vary in the node, and keeps the best split. If the first TRIES columns are all
+ * constant, the node becomes a leaf: splitting a few rows that differ only in rare columns would fit noise. Returns the
  * number of examined columns.
  */
 function search(job: usize, lo: i32, m: i32): i32 {

@@ -38,7 +38,10 @@ const TOTALS: usize = 2560;
 
 /** Constants in memory: a loaded vector stays in a register, but V8 rebuilds a literal at each use. Never written. */
 const NUMBERS: usize = memory.data<f64>([1, 0.5, 1e-6, 1e250, 1048576, 6755399441055744]);
-/** UNIT is 2^20, whose last bit is worth 2^−32. Adding MAGIC, 1.5 · 2^52, puts an integer into the lowest bits. */
+/**
+ * Byte offsets in NUMBERS. UNIT is 2^20: as an f64, its last bit is worth 2^−32. MAGIC is 1.5 · 2^52: adding it to an
+ * integer-valued f64 leaves that integer in the lowest bits.
+ */
 const ONE: usize = 0, HALF: usize = 8, LEAST: usize = 16, HUGE: usize = 24, UNIT: usize = 32, MAGIC: usize = 40;
 const FACTORS: usize = memory.data<u32>([0x21f0aaad, 0x735a2d97, 0x9e3779b9, 0x9e3779b1, 4]);
 
@@ -158,7 +161,7 @@ function storeCells(to: usize, cells: v128, isPair: bool): void {
 function logisticRows(
   count: i32, scores: usize, directory: usize, gScale: f64, hScale: f64, to: usize, work: usize,
 ): void {
-  // In a separate loop the exponentials take half the time, because the processor overlaps them.
+  // The exponentials get their own loop, where the processor can overlap them. That halves their time.
   for (let i: usize = 0; i < <usize>count; i += 2) {
     const s = f64x2.promote_low_f32x4(v128.load64_zero(scores + (i << 2)));
     v128.store(work + (i << 3), exp64x2(f64x2.neg(f64x2.abs(s))), SUM);

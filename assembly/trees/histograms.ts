@@ -151,7 +151,7 @@ export function boost_clear(d: i32, kinds: usize, size: i32, cells: usize): void
   }
 }
 
-/** Adds up two cells over all parts, as described at `boost_merge`. */
+/** Does the work of `boost_merge` for two adjacent cells. */
 // @ts-ignore: decorator
 @inline
 function mergeCells(parts: i32, from: usize, partBytes: usize, to: usize, parent: usize): void {
@@ -171,7 +171,7 @@ function mergeCells(parts: i32, from: usize, partBytes: usize, to: usize, parent
 export function boost_merge(
   d: i32, kinds: usize, size: i32, parts: i32, from: usize, partBytes: i32, to: usize, parent: usize,
 ): void {
-  // Two cells at a time; the last pair has the cell of missing values.
+  // Merges two cells at a time. A column's last pair is always merged, as it includes the cell for missing values.
   const column = <usize>size << 3, missing = column - 16, up: usize = parent ? column : 0;
   for (let j = 0; j < d; j++, from += column, to += column, parent += up) {
     for (let cell: usize = 0, end = min(cellBytes(kinds, j), missing); cell < end; cell += 16) {

@@ -58,8 +58,8 @@ export const TARGET_COUNT: usize = 172;
 export const STARTS: usize = 176;
 export const ENTRIES: usize = 180;
 export const USUAL: usize = 184;
-// The same entries column by column: where each column begins (u32, one more than columns), and the row (u32) and the
-// bin (u8) of each entry.
+// The sparse entries again, stored by column: the column starts (columns + 1 u32), then each entry's row (u32) and
+// bin (u8).
 export const COLUMN_STARTS: usize = 188;
 export const COLUMN_ROWS: usize = 192;
 export const COLUMN_BINS: usize = 196;

@@ -198,9 +198,9 @@ function tryFound(job: usize, lo: i32, m: i32): i64 {
 export function searchListed(job: usize, lo: i32, m: i32): i64 {
   const n = <f64>field(job, ROWS), d = <f64>field(job, COLUMNS);
   const entries = <f64>load<u32>(place(job, STARTS) + (<usize>field(job, ROWS) << 2)), own = max(1, entries * <f64>m / n);
-  // The factor d / own accounts for wasted draws: columns that have no entry in the node.
+  // Estimated cost of tryDrawn. The factor d / own accounts for drawn columns that have no entry in the node.
   const drawn = <f64>field(job, TRIES) * max(1, d / own) * (4 + entries / d);
-  // If drawing columns costs more in this node, it does in all descendants too. So PLACES need not be updated below.
+  // Once tryFound is cheaper, it is cheaper in all descendants too. So this subtree need not keep PLACES up to date.
   const isPlaced = drawn < 3 * own;
   store<i32>(job + PLACED, i32(isPlaced));
   store<f64>(job + SCORE, -1);
