@@ -33,7 +33,7 @@ export type RankProcess = {
   cores(): number;
 };
 
-/** How long to wait for a process's last output after its exit. A grandchild may keep the pipe open. */
+/** Time to wait for a process's last output after its exit. A grandchild may keep the pipe open. */
 export const lastWordsMs = 200;
 
 /**

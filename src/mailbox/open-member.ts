@@ -24,7 +24,7 @@ export type MemberTuning = {
   readonly burstBytes?: number;
   /** See openPace. */
   readonly strideMs?: number;
-  /** How long an input may run before it yields to the thread's other work. */
+  /** Time that an input may run before it yields to the thread's other work. */
   readonly turnMs?: number;
   readonly machines?: Machines;
 };
