@@ -133,7 +133,7 @@ function openEntryRun(writer: Writer) {
   };
 }
 
-/** Packs consecutive single-row dense records into one section: separate sections take five times as long. */
+/** Packs consecutive single-row dense records into one section, since each section is staged and applied singly. */
 function openRowRun(writer: Writer) {
   const { arena, kernels } = writer.place;
   const { counts } = stageOf(writer.place);
