@@ -9,6 +9,8 @@ import { join } from 'node:path';
 import { featureOptions, root, setup } from './setup.mjs';
 
 const fileTimeoutMs = 240_000;
+/** A test that fails may leave sockets open: its process gets this long to end after the summary. */
+const afterFailureMs = 3000;
 
 /** Files that take longest are started first, so that all workers end at about the same time. */
 const longest = [
@@ -49,7 +51,11 @@ function run(name, arguments_, timeoutMs, environment = {}) {
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     let output = '';
-    child.stdout.on('data', (text) => (output += text));
+    child.stdout.on('data', (text) => {
+      output += text;
+      if (!String(text).includes('Duration:') || !output.includes(' FAIL ')) return;
+      setTimeout(() => child.kill('SIGKILL'), afterFailureMs).unref();
+    });
     child.stderr.on('data', (text) => (output += text));
     let timedOut = false;
     const timer = setTimeout(() => {
