@@ -305,9 +305,11 @@ test('mesh: strangers are refused with the reason, and the run is not disturbed'
 });
 
 test('mesh: a rank that is started again waits until its old process is gone', async () => {
-  const { port, mesh, logs } = await startZero({ size: 3 });
+  // The usual timeouts: with quick ones a busy machine drops the connection that must hold the place.
+  const run = { size: 3, session: {} };
+  const { port, mesh, logs } = await startZero(run);
   const as = (rank: number, joinTimeoutMs = 10_000) =>
-    joinMesh({ ...base, size: 3, port, rank, joinTimeoutMs });
+    joinMesh({ ...base, ...run, port, rank, joinTimeoutMs });
   const old = codeOf(as(1, 600));
   await new Promise((resolve) => setTimeout(resolve, 100));
   const again = as(1);
@@ -315,7 +317,7 @@ test('mesh: a rank that is started again waits until its old process is gone', a
   assert.is((await old).code, 'ERR_PEER_LOST');
   const hosts = [watch(await as(2)), watch(await again), watch(await mesh)];
   // Another one finds the run complete, and its place taken until the end.
-  const late = await codeOf(as(1, 300));
+  const late = await codeOf(as(1, 1));
   assert.is(late.code, 'ERR_PEER_LOST');
   assert.match(late.message, /rank 1 is already connected: give each host its own rank/);
   await closeAll(hosts);

@@ -163,8 +163,9 @@ async function enter({ options, key, self, door, repeats }: Joining): Promise<To
   try {
     let pauseMs: number = limits.reconnectMinMs;
     for (;;) {
-      const leftMs = deadlineMs - nowMs();
-      const work = { host, port, rank: 0, key, self, welcomeMs: Math.max(1, leftMs) };
+      // Even the last attempt has time for an answer: a timeout would hide why rank 0 refuses.
+      const welcomeMs = Math.max(limits.reconnectMaxMs, deadlineMs - nowMs());
+      const work = { host, port, rank: 0, key, self, welcomeMs };
       const result = await new Promise<Called>((resolve) => void call(work, resolve));
       if (result.kind === 'welcome') {
         // Keep the address at which rank 0 was reached, not the one that it reports.
@@ -173,7 +174,6 @@ async function enter({ options, key, self, door, repeats }: Joining): Promise<To
       }
       const what = `rank ${self.rank} cannot join rank 0 at ${host}:${port}: ${result.why}`;
       if (result.final) throw new SystemError('ERR_CONFIG', what);
-      // Give up now: an attempt just before the deadline would time out, and hide the real reason.
       if (nowMs() + pauseMs >= deadlineMs) {
         // A DNS failure is retried until the deadline: the name may be right, and rank 0's machine not up yet.
         const isUnknown = /ENOTFOUND|EAI_/.test(result.why);
