@@ -247,6 +247,8 @@ export const limits = {
   sendSoftBytes: 16 * MiB,
   /** A send queue never grows longer than this: offering more is a bug of the sender. */
   sendHardBytes: 256 * MiB,
+  /** Buffers of acknowledged packets that a host keeps for later ones. */
+  spareBytes: 64 * MiB,
   /** Heartbeat interval of an idle session. */
   heartbeatMs: 1_000,
   /** A connection that was silent for this long is replaced: it may be half open. */

@@ -11,6 +11,7 @@
 import { partOf } from '../base/ranges.ts';
 import type { Steps } from '../base/steps.ts';
 import type { Network, Packet } from '../transport/network.ts';
+import { borrowCopy, giveBack, hold } from '../transport/payloads.ts';
 import type { ClientOutput } from './client.ts';
 import type { ShardConfig, ShardInput, ShardOutput, ShardTable } from './shard.ts';
 import { machines, type ClientLike, type Machines, type ShardLike } from './machines.ts';
@@ -327,7 +328,7 @@ export class Member {
     const isAll = !early || parts.every((payloads) => payloads.length === 0);
     this.#cutFolds = isAll ? folds : -1;
     // An ordered run keeps no copies: this host's changes come back in the owners' sums.
-    if (!ordered) this.#sentBatches.set(epoch, [...parts]);
+    if (!ordered) this.#sentBatches.set(epoch, parts.map((own) => own.map(hold)));
     for (const to of this.#others) {
       const payloads = parts[to] ?? [];
       const count = Math.max(1, payloads.length);
@@ -354,6 +355,7 @@ export class Member {
   #forgetBatches(owner: number, epoch: number): void {
     for (const [number, owners] of this.#sentBatches) {
       if (number > epoch) break;
+      owners[owner]?.forEach(giveBack);
       owners[owner] = [];
     }
     const { oldest } = this.#client;
@@ -389,7 +391,7 @@ export class Member {
           break;
         case 'hold':
           if (output.from !== this.#network.rank && this.#payload.length > 0) {
-            const payload = this.#payload.slice();
+            const payload = borrowCopy(this.#payload);
             this.#heldParts[output.from]?.push({ epoch: output.epoch, payload });
           }
           break;
@@ -416,8 +418,9 @@ export class Member {
     for (const [rank, parts] of this.#heldParts.entries()) {
       if (rank === this.#network.rank) this.#markTouched(rank, yield* this.#store.foldOwn());
       while (parts[0]?.epoch === epoch) {
-        const part = parts.shift();
-        if (part !== undefined) this.#markTouched(rank, this.#store.apply(part.payload));
+        const { payload } = parts.shift()!;
+        this.#markTouched(rank, this.#store.apply(payload));
+        giveBack(payload);
         yield;
       }
     }

@@ -11,6 +11,7 @@ import {
   type Said,
 } from '../runtime/messages.ts';
 import type { Network, Packet } from '../transport/network.ts';
+import { borrowCopy, giveBack } from '../transport/payloads.ts';
 import { openRingReader, openRingWriter } from '../memory/ring.ts';
 import type { Ground } from '../runtime/context.ts';
 import type { ClusterPlan } from '../runtime/plan.ts';
@@ -86,9 +87,13 @@ function memberPart(stage: Ground, { cluster, network, tuning }: Membership): Pa
     },
     toString: () => member.toString(),
     packet(from, { header, payload }) {
+      if (!isBusy()) return add(() => inputs.packet(from, { header, payload }));
       // The payload can be read only during this call, so an input that has to wait gets a copy.
-      const own = { header, payload: isBusy() ? payload.slice() : payload };
-      add(() => inputs.packet(from, own));
+      const copy = borrowCopy(payload);
+      add(function* () {
+        yield* inputs.packet(from, { header, payload: copy });
+        giveBack(copy);
+      });
     },
     room: (to) => add(() => inputs.room(to)),
     idle: () => isBusy() || add(() => inputs.idle()),

@@ -23,6 +23,7 @@ import type {
   Sender,
 } from '../runtime/messages.ts';
 import type { Packet } from '../transport/network.ts';
+import { borrow, giveBack, hold } from '../transport/payloads.ts';
 import type { ClusterPlan } from '../runtime/plan.ts';
 import { everyone } from '../runtime/sharing.ts';
 import type { Part, Spaces } from '../runtime/spaces.ts';
@@ -239,15 +240,15 @@ export class Relay {
     const { outbox, memory } = this.#ports;
     const packet: { parts: Placed[]; bytes: number } = { parts: [], bytes: 0 };
     const send = () => {
-      // Not zero-filled, because every byte is overwritten.
-      const payload = new Uint8Array(Buffer.allocUnsafeSlow(packet.bytes).buffer);
+      const payload = borrow(packet.bytes);
       let at = 0;
       for (const part of packet.parts) {
         payload.set(memory.subarray(part.at, part.at + part.bytes), at);
         at += part.bytes;
       }
       const parts = packet.parts.flatMap(({ space, from, bytes }) => [space, from, bytes]);
-      for (const to of ranks) this.#send(to, { kind: 'shared', parts }, payload);
+      for (const to of ranks) this.#send(to, { kind: 'shared', parts }, hold(payload));
+      giveBack(payload);
       packet.parts.length = 0;
       packet.bytes = 0;
     };

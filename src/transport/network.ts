@@ -32,7 +32,8 @@ export interface Network {
   readonly rank: number;
   readonly size: number;
   /**
-   * Queues a packet. The network owns the payload from then on: do not change it, as it may have to be resent.
+   * Queues a packet. The network owns the payload from then on: do not change it, as it may have to be resent. A
+   * borrowed one (payloads.ts) may be overwritten once the receiver has it.
    * @throws ERR_LIMIT when a sender ignored `hasRoom` and passed the hard limit.
    */
   send(to: number, packet: Packet): void;

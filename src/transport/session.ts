@@ -77,6 +77,10 @@ export class Session {
   get hasRoom(): boolean {
     return !this.#full;
   }
+  /** Number of packets that the peer has acknowledged, or that were dropped because it is gone. */
+  get settled(): number {
+    return this.#queue.ackedSeq;
+  }
   /** Bytes in memory: sent and not acknowledged, received and not consumed. */
   get heldBytes(): { readonly sending: number; readonly receiving: number } {
     return { sending: this.#queue.bytes, receiving: this.#window.heldBytes };

@@ -3,6 +3,7 @@
 //
 //   scratch = stage (wireBytesMax) │ values, decoded or not yet (2 ×) │ lists (1 ×) │ rows to merge
 import { limits } from '../../base/limits.ts';
+import { borrowCopy } from '../../transport/payloads.ts';
 import type { FoldPlace } from '../types.ts';
 import { HEADER_BYTES, padded, type Section } from './format.ts';
 
@@ -56,7 +57,7 @@ export function openWriter(place: FoldPlace) {
   const payloads: Uint8Array[] = [];
   let used = 0;
   const flush = (): void => {
-    if (used > 0) payloads.push(u8.slice(stage, stage + used)); // a copy that is not shared
+    if (used > 0) payloads.push(borrowCopy(u8.subarray(stage, stage + used)));
     used = 0;
   };
   return {

@@ -3,6 +3,7 @@ import type { Fault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { Frame } from '../frame.ts';
 import type { LinkStatistics, Packet } from '../network.ts';
+import { giveBack } from '../payloads.ts';
 import type { Join, Member } from '../rendezvous.ts';
 import type { SessionConfig, SessionInput, SessionOutput } from '../session-types.ts';
 import { Session } from '../session.ts';
@@ -39,6 +40,8 @@ export class Peer {
   /** Traffic of earlier connections. */
   #before = { bytesSent: 0, bytesReceived: 0 };
   #packets = { packetsSent: 0, packetsReceived: 0 };
+  /** Payloads of the last packets that were sent, until they are acknowledged. */
+  readonly #unsettled: Uint8Array[] = [];
   #connections = 0;
   /** True once the peer's port has answered a knock: only then does a closed port mean that the peer has ended. */
   #canKnock = false;
@@ -77,7 +80,6 @@ export class Peer {
   }
 
   send(packet: Packet): void {
-    this.#packets.packetsSent += 1;
     this.#step({ kind: 'send', packet });
   }
 
@@ -156,6 +158,10 @@ export class Peer {
       // Queued, so that packets sent during a delivery stay behind earlier packets.
       this.#outputs.push(output);
     }
+    if (input.kind === 'send') {
+      this.#packets.packetsSent += 1;
+      this.#unsettled.push(input.packet.payload);
+    } else if (input.kind === 'frame') this.#giveBackSettled();
     if (this.#carryingOut) return;
     this.#carryingOut = true;
     try {
@@ -164,6 +170,15 @@ export class Peer {
       this.#outputs = [];
       this.#carryingOut = false;
     }
+  }
+
+  /**
+   * A socket may still hold a second copy of an acknowledged packet, sent again after a break. If that is overwritten,
+   * no harm is done: the peer ignores it, or finds its checksum wrong and connects anew.
+   */
+  #giveBackSettled(): void {
+    const open = this.#packets.packetsSent - this.#session.settled;
+    for (const payload of this.#unsettled.splice(0, this.#unsettled.length - open)) giveBack(payload);
   }
 
   #carryOut(output: SessionOutput): void {
