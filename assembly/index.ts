@@ -17,6 +17,7 @@ export * from './linear/block';
 export * from './linear/phases';
 export * from './linear/lasso';
 export * from './linear/occurring';
+export * from './linear/owners';
 export * from './linear/standardize';
 export * from './linear/sweep';
 export { mlr_gradient, mlr_evaluate, mlr_sgd_step, batch_columns } from './models/softmax';

@@ -33,6 +33,8 @@ export const modelArguments = {
   lasso_changes: ['count', 'list', 'next', 'u', 'means', 't', 'outList', 'outValues', 'sums'],
   lasso_export: ['columns', 'u', 'means', 't', 'out'],
   linear_scores: ['storage', 'count', 'directory', 'd', 'scale', 'weights', 'w', 'intercept', 'scores', 'sums', 'work'],
+  owners_count: ['words', 'partitions', 'partition', 'marks', 'taken', 'common'],
+  owners_place: ['words', 'partitions', 'partition', 'marks', 'next', 'listed', 'places', 'ids'],
   rows_standardize: ['storage', 'rows', 'd', 'stride', 'scale', 'x', 'factors', 'outStride', 'out'],
   sweep_entries: ['count', 'list', 'partitions', 'places'],
   sweep_pack: ['count', 'list', 'partitions', 'places', 'firsts', 'starts', 'entries'],

@@ -4,6 +4,7 @@
 //   share   each column gets an owner among the partitions that use it; column counts by owner ──▶ all hosts
 import type { Samples } from '../../../data/dataset.ts';
 import type { PushContext, Setup } from '../../../program/program.ts';
+import { call } from '../../call.ts';
 
 /** The context of a push, whatever its program is. */
 export type Push = Pick<
@@ -75,19 +76,6 @@ export function markColumns(ctx: Push, partition: number, rows: Rows): void {
   ctx.share(marksBuffer, partition * bytes, bytes);
 }
 
-/** Picks a column's owner among the partitions that use it. A hash of the column spreads the ownership evenly. */
-function ownerOf(words: Uint32Array, bit: number, column: number): number {
-  let users = 0;
-  for (let p = 0; p < words.length; p++) if ((words[p]! & bit) !== 0) users += 1;
-  let left = ((column * 40_503) >>> 4) % users;
-  let owner = 0;
-  while ((words[owner]! & bit) === 0 || left-- > 0) owner += 1;
-  return owner;
-}
-
-/** The column of the lowest set bit in a word of marks. */
-const lowest = (word: number, bits: number): number => word * 32 + 31 - Math.clz32(bits & -bits);
-
 export type Counting = Pick<Push, 'arena' | 'buffer' | 'partitions'>;
 
 /** Number of columns that partition `of` uses and `owner` owns. */
@@ -133,82 +121,36 @@ function renumber(
   }
 }
 
-/**
- * Finds the owners of the columns that other partitions use too: `both` ← their bitmap, `owners` ← their owners in
- * order. Returns two counts per other partition p: `taken`, the columns that p owns, and `common`, the columns that
- * this partition owns and p uses.
- */
-function shareOut(ctx: Push, partition: number, both: Int32Array, owners: Int32Array) {
-  const { arena, partitions } = ctx;
-  const taken = new Int32Array(partitions);
-  const common = new Int32Array(partitions);
-  const words = new Uint32Array(partitions);
-  const marks = arena.u32.subarray(ctx.buffer(marksBuffer) / 4);
-  let next = 0;
-  for (let word = 0; word < both.length; word++) {
-    const own = marks[partition * both.length + word]!;
-    if (own === 0) continue;
-    let others = 0;
-    for (let p = 0; p < partitions; p++) {
-      words[p] = marks[p * both.length + word]!;
-      if (p !== partition) others |= words[p]!;
-    }
-    both[word] = own & others;
-    for (let left = own & others; left !== 0; left &= left - 1) {
-      const bit = left & -left;
-      const owner = ownerOf(words, bit, lowest(word, left));
-      owners[next++] = owner;
-      if (owner !== partition) taken[owner]! += 1;
-      else for (let p = 0; p < partitions; p++) if ((words[p]! & bit) !== 0) common[p]! += 1;
-    }
-  }
-  common[partition] = 0;
-  return { taken, common };
-}
-
 const total = (counts: Int32Array): number => counts.reduce((sum, count) => sum + count, 0);
 
-/** Scratch of `shareOne`: the count of marked columns before each word of marks, and each marked column's new index. */
-type Scratch = { readonly before: number; readonly places: Int32Array };
+/**
+ * Scratch of `shareOne`. `before`: the count of marked columns before each word of marks. `places`: each marked column's
+ * new index. `common` and `next` have a number for each partition.
+ */
+type Scratch = Readonly<Record<'before' | 'places' | 'common' | 'next', Int32Array>>;
 
-function shareOne(ctx: Push, partition: number, rows: Rows, { before, places }: Scratch): void {
+function shareOne(ctx: Push, partition: number, rows: Rows, scratch: Scratch): void {
   const { arena, kernels, partitions } = ctx;
-  const { i32 } = arena;
+  const [before, places] = [scratch.before.byteOffset, scratch.places.byteOffset];
+  const { common, next } = scratch;
   const words = wordsOf(ctx.data);
-  const marks = marksOf(ctx, partition);
-  const all = kernels.occurring_count(words, marks, before);
-  const [both, owners] = [new Int32Array(words), new Int32Array(all)];
-  const { taken, common } = shareOut(ctx, partition, both, owners);
-  const own = all - total(taken);
-  taken[partition] = own;
-  i32.set(taken, ctx.buffer('counts') / 4 + partition * partitions);
+  const all = { words, partitions, partition, marks: ctx.buffer(marksBuffer) };
+  const taken = ctx.buffer('counts') + partition * partitions * 4;
+  arena.wipe(taken, partitions * 4);
+  call(ctx, 'owners_count', { ...all, taken, common: common.fill(0).byteOffset });
   ctx.share('counts', partition * partitions * 4, partitions * 4);
 
   let entries = 0;
   eachRun(ctx, rows, (_, count) => void (entries += count));
-  const shared = total(common);
-  const ids = ctx.pieces('numbers').make(partition, (own + shared + entries) * 4) / 4;
-  const lists = common.map((_, p) => ids + own + total(common.subarray(0, p)));
-  const next = common.map((_, owner) => startOf(ctx, partition, owner));
-  const words32 = arena.u32.subarray(ctx.buffer(marksBuffer) / 4);
-  let [column, met] = [0, 0];
-  for (let word = 0; word < words; word++) {
-    for (let left = words32[partition * words + word]!; left !== 0; left &= left - 1) {
-      const bit = left & -left;
-      const isCommon = (both[word]! & bit) !== 0;
-      const owner = isCommon ? owners[met++]! : partition;
-      const place = next[owner]!++;
-      places[column++] = place;
-      if (owner !== partition) continue;
-      i32[ids + place] = lowest(word, left);
-      for (let p = 0; isCommon && p < partitions; p++) {
-        const isUser = p !== partition && (words32[p * words + word]! & bit) !== 0;
-        if (isUser) i32[lists[p]!++] = place;
-      }
-    }
-  }
-  const to = (ids + own + shared) * 4;
-  renumber(ctx, rows, { marks, before, places: places.byteOffset, to });
+  const [own, shared] = [countOf(ctx, partition, partition), total(common)];
+  const ids = ctx.pieces('numbers').make(partition, (own + shared + entries) * 4);
+  next.set(next.map((_, owner) => startOf(ctx, partition, owner)));
+  common.set(common.map((_, p) => own + total(common.subarray(0, p))));
+  const lists = { next: next.byteOffset, listed: common.byteOffset };
+  call(ctx, 'owners_place', { ...all, ...lists, places, ids });
+  const marks = marksOf(ctx, partition);
+  kernels.occurring_count(words, marks, before);
+  renumber(ctx, rows, { marks, before, places, to: ids + (own + shared) * 4 });
 }
 
 /** Assigns owners to the columns of the partitions `own`, and renumbers the entries. All hosts must have the marks. */
@@ -218,8 +160,11 @@ export function shareColumns(
   rowsOf: (partition: number) => Rows,
 ): void {
   const words = wordsOf(ctx.data);
-  const before = ctx.array('i32', words).byteOffset;
-  const counts = own.map((p) => ctx.kernels.occurring_count(words, marksOf(ctx, p), before));
+  const before = ctx.array('i32', words);
+  const counts = own.map((p) =>
+    ctx.kernels.occurring_count(words, marksOf(ctx, p), before.byteOffset),
+  );
   const places = ctx.array('i32', Math.max(0, ...counts));
-  for (const p of own) shareOne(ctx, p, rowsOf(p), { before, places });
+  const [common, next] = [ctx.array('i32', ctx.partitions), ctx.array('i32', ctx.partitions)];
+  for (const p of own) shareOne(ctx, p, rowsOf(p), { before, places, common, next });
 }

@@ -1,0 +1,69 @@
+// assembly/linear/owners.ts: every used column has one owner among its users, and each partition knows it.
+import * as assert from 'uvu/assert';
+import { test } from 'uvu';
+import { integers, onEveryBuild, prngOf, same } from '../helpers/lab.ts';
+
+/** Random columns for each partition, ascending, and what follows from them. */
+function drawn(columns: number, partitions: number) {
+  const all = Array.from({ length: partitions }, (_, p) => p);
+  const used = all.map((p) => {
+    const some = integers(Math.ceil(columns / (p + 1)), columns, prngOf(columns + p));
+    return [...new Set(some)].sort((a, b) => a - b);
+  });
+  const words = Math.ceil(columns / 32);
+  const marks = new Int32Array(partitions * words);
+  used.forEach((own, p) => own.forEach((j) => (marks[p * words + (j >> 5)]! |= 1 << (j & 31))));
+  const ownerOf = (j: number) =>
+    all.map((step) => ((j >> 5) + step) % partitions).find((p) => used[p]!.includes(j));
+  /** The columns of partition `of` that `owner` owns. */
+  const owned = (of: number, owner: number) => used[of]!.filter((j) => ownerOf(j) === owner);
+  return { all, used, words, marks, owned };
+}
+
+onEveryBuild('owners of columns: counted, and placed by owner', (lab) => {
+  for (const [columns, partitions] of [
+    [1, 1],
+    [33, 2],
+    [64, 3],
+    [400, 5],
+  ] as const) {
+    const { all, used, words, marks, owned } = drawn(columns, partitions);
+    for (const own of all) {
+      lab.reset();
+      const what = `${columns} columns, partition ${own} of ${partitions}`;
+      const at = lab.input(marks);
+      const [taken, common] = [0, 1].map(() => lab.output(new Int32Array(partitions)));
+      lab.kernels.owners_count(words, partitions, own, at, taken!, common!);
+      const lists = all.map((p) => (p === own ? [] : owned(p, own)));
+      const counts = Int32Array.from(all, (p) => owned(own, p).length);
+      same(lab.i32(taken!, partitions), counts, what);
+      same(
+        lab.i32(common!, partitions),
+        Int32Array.from(lists, ({ length }) => length),
+        what,
+      );
+
+      const owners = [own, ...all.filter((p) => p !== own)];
+      const placed = owners.flatMap((p) => owned(own, p));
+      const startOf = (p: number) =>
+        owners.slice(0, owners.indexOf(p)).reduce((sum, before) => sum + counts[before]!, 0);
+      const listOf = (p: number) => counts[own]! + lists.slice(0, p).flat().length;
+      const [next, listed] = [startOf, listOf].map((of) => lab.output(Int32Array.from(all, of)));
+      const ids = [...owned(own, own), ...lists.flat().map((j) => placed.indexOf(j))];
+      const [places, out] = [lab.output(placed.length * 4), lab.output(ids.length * 4)];
+      lab.kernels.owners_place(words, partitions, own, at, next!, listed!, places, out);
+      const wanted = Int32Array.from(used[own]!, (j) => placed.indexOf(j));
+      same(lab.i32(places, placed.length), wanted, `${what}: places`);
+      same(lab.i32(out, ids.length), Int32Array.from(ids), `${what}: ids`);
+      lab.check(what);
+    }
+  }
+});
+
+onEveryBuild('owners of columns: columns that all use are dealt out evenly', (lab) => {
+  const [marks, taken] = [lab.input(new Int32Array(4 * 8).fill(-1)), lab.output(new Int32Array(4))];
+  lab.kernels.owners_count(8, 4, 2, marks, taken, lab.output(new Int32Array(4)));
+  assert.equal([...lab.i32(taken, 4)], [64, 64, 64, 64]);
+});
+
+test.run();
