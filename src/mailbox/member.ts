@@ -328,7 +328,11 @@ export class Member {
     const isAll = !early || parts.every((payloads) => payloads.length === 0);
     this.#cutFolds = isAll ? folds : -1;
     // An ordered run keeps no copies: this host's changes come back in the owners' sums.
-    if (!ordered) this.#sentBatches.set(epoch, parts.map((own) => own.map(hold)));
+    if (!ordered)
+      this.#sentBatches.set(
+        epoch,
+        parts.map((own) => own.map(hold)),
+      );
     for (const to of this.#others) {
       const payloads = parts[to] ?? [];
       const count = Math.max(1, payloads.length);

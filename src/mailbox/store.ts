@@ -90,7 +90,7 @@ function openCut(
     const payloads: Uint8Array[] = [];
     for (const table of tables) {
       const replica = replicas[table.id];
-      if (replica === undefined) continue;
+      if (replica?.deltas === undefined) continue;
       const range = rangeOf(table.rows, size, owner);
       const cached = caches()[table.id];
       const from = { table, deltas: replica.deltas, marks: replica.touched };

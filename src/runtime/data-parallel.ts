@@ -49,7 +49,7 @@ function openFolder(stage: Stage): (clock: number) => Generator<Step, boolean> {
   );
   const ownLogs = opened.slice(own.first, own.last);
   const replicas = perTable(plan, ({ id }) => cluster?.replicas[id]);
-  const deltasOf = () => replicas().flatMap((replica) => (replica ? [replica.deltas] : []));
+  const deltasOf = () => replicas().flatMap((replica) => replica?.deltas ?? []);
   const touchedOf = () => replicas().flatMap((replica) => (replica ? [replica.touched] : []));
   const caches = cachesOf(stage);
   const foldable = ({ rows, cache }: TablePlan) => [cache?.own ?? { first: 0, last: rows }];

@@ -49,22 +49,25 @@ type Caches = ReturnType<typeof cachesOf>;
 
 /** Pins the cached rows that a push reads, until the push has copied them. */
 function openPins({ arena, lock }: Stage, caches: Caches) {
-  const pinned: { cache: RowCache; row: number }[] = [];
+  const pinned: { cache: RowCache; rows: Int32Array }[] = [];
   return {
     pin(table: number, { at, count }: Rows): void {
       const cache = caches()[table]?.cache;
       if (cache === undefined) return;
+      const rows = arena.i32.slice(at / 4, at / 4 + count);
       lock.write(() => {
-        for (const row of arena.i32.subarray(at / 4, at / 4 + count)) {
+        for (const row of rows) {
           if (cache.isOwn(row)) continue;
           cache.claim(row);
           cache.pin(row);
-          pinned.push({ cache, row });
         }
       });
+      pinned.push({ cache, rows });
     },
     release(): void {
-      for (const { cache, row } of pinned.splice(0)) cache.unpin(row);
+      for (const { cache, rows } of pinned.splice(0)) {
+        for (const row of rows) if (!cache.isOwn(row)) cache.unpin(row);
+      }
     },
   };
 }

@@ -84,8 +84,11 @@ export type RunPlan = ScratchPlan & {
 
 /** A host's bookkeeping for one table, in a run on several hosts. */
 export type ReplicaPlan = {
-  /** Deltas of rows that other hosts own, not yet put into a batch. With a row cache, they are indexed by slot. */
-  readonly deltas: TablePlan;
+  /**
+   * Deltas of rows that other hosts own, not yet put into a batch. With a row cache, they are indexed by slot. A
+   * lock-step run has none: it sends its logs.
+   */
+  readonly deltas: TablePlan | undefined;
   /** One u8 a row: 1 if the row has deltas that are not in a batch yet. */
   readonly touched: number;
   /**
@@ -209,15 +212,12 @@ function ledgerSpec(workers: number, specs: readonly TableSpec[], run: Policy): 
   return { name: ledgerTable, rows: workers, columns: 1, type: 'i32', staleness };
 }
 
-function planReplica(arena: Arena, table: TablePlan): ReplicaPlan {
+function planReplica(arena: Arena, table: TablePlan, lockStep: boolean): ReplicaPlan {
   const allocate = (bytes: number) => allocateCleared(arena, bytes);
-  const held = table.cache?.slots ?? table.rows;
-  const deltas = {
-    ...table,
-    reducer: undefined,
-    cache: undefined,
-    at: allocate(held * table.rowBytes),
-  };
+  const bytes = (table.cache?.slots ?? table.rows) * table.rowBytes;
+  const deltas = lockStep
+    ? undefined
+    : { ...table, reducer: undefined, cache: undefined, at: allocate(bytes) };
   const touched = allocate(table.rows + 16);
   const rowClocks = table.access === 'rows' ? allocate(table.rows * 4) : 0;
   return { deltas, touched, rowClocks };
@@ -240,7 +240,7 @@ export function planTable(
     const rule = `table "${spec.name}": this run is bulk-synchronous, and so is a table created in it`;
     throw new SystemError('ERR_PROGRAM', `${rule}, got staleness ${table.policy.staleness}`);
   }
-  return { table, replica: cluster && planReplica(arena, table) };
+  return { table, replica: cluster && planReplica(arena, table, lockStep) };
 }
 
 /** Assigns each host a consecutive range of worker numbers. */
@@ -418,6 +418,9 @@ function layOut(
   const wanted = sizeOf(program, 'deltaBytes', { setup, ask }) ?? usualDeltaBytes(tables, request);
   const bytes = Math.ceil(wanted / 4096) * 4096 + 4096;
   const clocks = ask('clocks', () => clocksOf(program, setup));
+  const isScheduled = program.schedule !== undefined;
+  const pipeline = checkPipeline(program, ask('pipeline', () => program.pipeline?.(setup)) ?? 0);
+  const lockStep = isLockStep(tables) && pipeline === 0;
   const cluster = place && {
     rank: place.rank,
     size: place.size,
@@ -427,7 +430,7 @@ function layOut(
     workers: total,
     hosts,
     clocks,
-    replicas: program.schedule === undefined ? tables.map((t) => planReplica(arena, t)) : [],
+    replicas: isScheduled ? [] : tables.map((table) => planReplica(arena, table, lockStep)),
   };
   const created = arena.allocate(createdBytes);
   arena.clear(created, createdBytes);
@@ -443,9 +446,6 @@ function layOut(
     pieces: ask('pieces', () => planSpread(arena, program, setup)),
     scratch,
   };
-  const isScheduled = program.schedule !== undefined;
-  const pipeline = checkPipeline(program, ask('pipeline', () => program.pipeline?.(setup)) ?? 0);
-  const lockStep = isLockStep(tables) && pipeline === 0;
   checkReplaced(tables, lockStep && !isScheduled && !request.audit);
   const run = { workers, scheduler: threads, cluster, pipeline, scheduled: isScheduled };
   const base = { ...request, partitions, ...run, ...planned, lockStep };

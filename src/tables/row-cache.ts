@@ -97,7 +97,10 @@ export function openRowCache(arena: Arena, table: TablePlan, cache: CachePlan, m
     slotOf,
     isOwn: (row: number) => row >= own.first && row < own.last,
     placeOf: (slot: number) => cache.at + slot * rowBytes,
-    /** The slot of a row; a zeroed one is assigned if it has none. Undefined when all slots are pinned. */
+    /**
+     * The slot of a row. A new one has old values: nothing reads them before those of the owner have arrived. Undefined
+     * when all slots are pinned.
+     */
     tryClaim(row: number): number | undefined {
       const known = slotOf(row);
       const slot = known >= 0 ? known : freeSlot();
@@ -106,8 +109,6 @@ export function openRowCache(arena: Arena, table: TablePlan, cache: CachePlan, m
       if (known >= 0) return slot;
       i32[word(slot, 0)] = row + 1;
       i32[map / 4 + row] = slot + 1;
-      const place = cache.at + slot * rowBytes;
-      arena.wipe(place, rowBytes);
       return slot;
     },
     /** @throws ERR_LIMIT when all slots are pinned. */

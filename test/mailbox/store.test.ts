@@ -27,7 +27,7 @@ function openChanged() {
   const { arena, plan } = stage;
   const { deltas, touched } = plan.cluster!.replicas[0]!;
   arena.u8.fill(1, touched, touched + rows);
-  for (const { at } of [deltas, plan.tables[0]!]) {
+  for (const { at } of [deltas!, plan.tables[0]!]) {
     arena.f32.fill(1, at / 4, at / 4 + rows * columns);
   }
   return { stage, store: openStore(stage, plan.cluster!) };

@@ -215,10 +215,8 @@ test('row cache: CLOCK: what was used is spared once, pins and own deltas hold, 
   assert.is(cache.tryClaim(73), undefined);
   assert.throws(() => cache.claim(73), /cacheRows/);
   cache.unpin(61);
-  const place = cache.placeOf(cache.slotOf(61)) / 4;
-  arena.f32.fill(9, place, place + 4);
-  cache.claim(73);
-  assert.equal([...arena.f32.subarray(place, place + 4)], [0, 0, 0, 0], 'a fresh slot is zeros');
+  const slot = cache.slotOf(61);
+  assert.is(cache.claim(73), slot);
   assert.equal(held(), [63, 72, 73]);
 });
 

@@ -15,8 +15,8 @@ import { openWriter, stageOf } from './writer.ts';
 /** A cached table and its accumulator, both indexed by slot. */
 export type Cached = {
   readonly cache: RowCache;
-  /** The accumulator; its `at` is the address of slot 0. */
-  readonly deltas: TablePlan;
+  /** The accumulator; its `at` is the address of slot 0. A lock-step run has none. */
+  readonly deltas: TablePlan | undefined;
   /** A u8 for each row. */
   readonly marks: number;
 };
@@ -59,6 +59,7 @@ export function foldSlots(
     const [of, table] = [cached[record.table], tables[record.table]];
     if (of === undefined || table === undefined) continue;
     const { cache, deltas, marks } = of;
+    assert(deltas !== undefined, 'deltas are added up only under bounded staleness');
     const { kind, first, count, keys } = record;
     const isOne = kind === recordKind.entries || kind === recordKind.span;
     for (let i = 0; i < (isOne ? 1 : count); i++) {
@@ -82,6 +83,7 @@ export function takeSlotDeltas(
   { cache, deltas, marks }: Cached,
   range: RowRange,
 ): readonly Uint8Array[] {
+  if (deltas === undefined) return [];
   const { i32 } = place.arena;
   const writer = openWriter(place);
   const { counts: picks, touched: names } = stageOf(place);
@@ -180,13 +182,14 @@ export function setSlots(
   for (const section of sections) {
     const of = cached[section.table];
     assert(of !== undefined, 'the table is cached');
-    const rows = set.get(section.table) ?? new Set();
-    set.set(section.table, rows);
+    // Without an accumulator there are no own deltas to add, and the rows need not be noted.
+    const rows = of.deltas && (set.get(section.table) ?? new Set<number>());
+    if (rows !== undefined) set.set(section.table, rows);
     eachRow(place, stageSection(place, payload, section, tables), (row, put) => {
       const slot = of.cache.slotOf(row);
       if (slot < 0) return; // evicted while its values were in flight
       put(of.cache.placeOf(slot), false);
-      rows.add(row);
+      rows?.add(row);
     });
   }
   for (const delta of own.replay) {
@@ -204,7 +207,7 @@ export function setSlots(
   }
   for (const [table, rows] of set) {
     const of = cached[table];
-    if (of === undefined) continue;
+    if (of?.deltas === undefined) continue;
     const { columns, rowBytes, type } = of.deltas;
     for (const row of rows) {
       const slot = of.cache.slotOf(row);

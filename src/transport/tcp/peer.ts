@@ -178,7 +178,8 @@ export class Peer {
    */
   #giveBackSettled(): void {
     const open = this.#packets.packetsSent - this.#session.settled;
-    for (const payload of this.#unsettled.splice(0, this.#unsettled.length - open)) giveBack(payload);
+    for (const payload of this.#unsettled.splice(0, this.#unsettled.length - open))
+      giveBack(payload);
   }
 
   #carryOut(output: SessionOutput): void {
