@@ -3,6 +3,7 @@
 import { open } from 'node:fs/promises';
 import { assert } from '../base/assert.ts';
 import { SystemError, toFault, type Fault } from '../base/errors.ts';
+import { free } from '../base/free.ts';
 import type { Receivers } from '../base/world.ts';
 import type { LinkStatistics } from '../transport/network.ts';
 import { joinMesh, type Mesh, type MeshOptions } from '../transport/tcp/mesh.ts';
@@ -110,8 +111,9 @@ export function mailboxActor(boot: Boot, transfer: Transfer): MailboxActor {
     async gather(name, bytes, to) {
       const all = await outcome(() => there().link.gather(name, bytes, to));
       if (!all.ok) return all;
-      // This host's own part is not transferred to the caller: it may have to be sent again.
+      // The caller knows this host's own part.
       const value = all.value.map((part) => (part === bytes ? new Uint8Array(0) : part));
+      free(bytes);
       const buffers = value.flatMap(({ buffer }) =>
         buffer instanceof ArrayBuffer ? [buffer] : [],
       );

@@ -5,6 +5,7 @@ import { fromFault, SystemError, toFault, type Fault } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
 import type { Receivers } from '../base/world.ts';
 import type { LinkStatistics, Network, NetworkListener, Packet } from '../transport/network.ts';
+import { borrowCopy } from '../transport/payloads.ts';
 import type { PeerMessage, RelayMessage } from './messages.ts';
 
 /** A piece of one host's part of a gathering: it begins at byte `from` of the part, which has `of` bytes. */
@@ -97,7 +98,7 @@ export class Link implements NetworkListener {
     this.#network.send(0, { header, payload: new Uint8Array(0) });
   }
 
-  /** See World.allGather. It resolves only when the network has also taken all pieces of this host's part. */
+  /** See World.allGather. It resolves only when the network also has copies of all pieces of this host's part. */
   async gather(
     name: string,
     bytes: Uint8Array,
@@ -234,7 +235,7 @@ export class Link implements NetworkListener {
         });
         this.#checkLost(to);
       }
-      const piece = bytes.subarray(from, from + limits.wireBytes);
+      const piece = borrowCopy(bytes.subarray(from, from + limits.wireBytes));
       this.#say(to, { kind: 'gather', name, from, of: bytes.length }, piece);
     }
   }

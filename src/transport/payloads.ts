@@ -1,7 +1,6 @@
 // Memory for long payloads, which a thread uses again once a packet is acknowledged.
 //
-// V8 collects the whole heap for every 64 MiB of new buffers, and throws compiled code away when it does. With a new
-// buffer for each packet, that costs several times as much as the sending.
+// New buffers would keep V8 collecting (src/base/free.ts), and these cannot be freed: a socket may still read them.
 //
 // A borrowed payload has one holder, and `Network.send` takes that hold over. A payload that is never given back is
 // collected like any other buffer.

@@ -1,4 +1,5 @@
 // Exchanges a tensor's rows between hosts: for saving a model, or when every host needs the whole model.
+import { free } from '../../base/free.ts';
 import type { Range } from '../../base/ranges.ts';
 import { alone } from '../../base/together.ts';
 import { bytesOf, sizeOf } from '../../data/tensors.ts';
@@ -38,13 +39,17 @@ export async function collectRows(
 ): Promise<Uint8Array> {
   const here = rowsHere(arena, tensor, { first, last });
   const isSent = isShared(tensor) && talk !== alone;
-  const all = isSent ? await talk.gather(rank === to ? none : packed(here), to) : undefined;
+  const sent = isSent && rank !== to ? packed(here) : none;
+  const all = isSent ? await talk.gather(sent, to) : undefined;
+  free(sent);
   if (rank !== to) return none;
   // Rows produced by `lay` must be copied: the next range overwrites their buffer.
   const isWhole = here.bytes.length === (last - first) * sizeOf(tensor).rowBytes;
   if (!isSent && tensor.lay === undefined && isWhole) return here.bytes;
   const found = all?.map((message, from) => (from === to ? here : unpacked(message))) ?? [here];
-  return joined(found, tensor, { first, last });
+  const whole = joined(found, tensor, { first, last });
+  all?.forEach(free);
+  return whole;
 }
 
 async function copyToAll({ arena, talk }: Crew, from: Tensor): Promise<Tensor> {

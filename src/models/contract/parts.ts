@@ -11,6 +11,7 @@
 // torch.distributed.checkpoint. Parts consist of whole blocks of rows. Blocks are the same on any number of hosts, so
 // the hash of the model is, too.
 import { createHash } from 'node:crypto';
+import { free } from '../../base/free.ts';
 import { limits } from '../../base/limits.ts';
 import { rangeOf, type Range } from '../../base/ranges.ts';
 import { alone } from '../../base/together.ts';
@@ -154,7 +155,7 @@ type Sources = {
   readonly collected: AsyncGenerator<Uint8Array>;
 };
 
-/** The blocks of a part, on the host that writes it. */
+/** The blocks of a part, on the host that writes it. Each is valid until the next is asked for. */
 async function* blocksOf(crew: Crew, part: Planned, { ends, collected }: Sources) {
   const here = { ...crew, talk: alone };
   for (const slice of part.slices) {
@@ -168,6 +169,7 @@ async function* blocksOf(crew: Crew, part: Planned, { ends, collected }: Sources
       for (let at = 0; at < bytes.length; at += blockBytes) {
         yield bytes.subarray(at, at + blockBytes);
       }
+      if (part.isCollected) free(bytes);
     }
   }
 }

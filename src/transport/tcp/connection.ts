@@ -4,8 +4,8 @@
 // end. Small frames are copied into one buffer; a long payload is passed to the socket without being copied or changed.
 // When the socket is full, frames wait here until it drains.
 import type { Socket } from 'node:net';
-import { MessageChannel } from 'node:worker_threads';
 import { crc32 } from 'node:zlib';
+import { free } from '../../base/free.ts';
 import { limits } from '../../base/limits.ts';
 import { FrameParser, frameBytes, headBytes, tailBytes, writeFrame, writeHead } from '../frame.ts';
 import type { Frame } from '../frame.ts';
@@ -35,16 +35,6 @@ const none = new Uint8Array(0);
 
 const isLong = (frame: Frame) => frame.payload.length >= LONG_BYTES;
 
-/** A closed port: a buffer that is transferred to it is freed at once. */
-const { port1: nowhere } = new MessageChannel();
-nowhere.close();
-
-/** Frees the buffer that a socket has allocated for one read, so that V8 need not collect it (../payloads.ts). */
-function free({ buffer, length }: Buffer): void {
-  const isOwn = buffer instanceof ArrayBuffer && buffer.byteLength === length;
-  if (isOwn && length >= LONG_BYTES) nowhere.postMessage(undefined, [buffer]);
-}
-
 export class Connection {
   readonly #socket: Socket;
   readonly #checksums: boolean;
@@ -72,7 +62,8 @@ export class Connection {
     socket.setNoDelay(true);
     socket.on('data', (chunk: Buffer) => {
       this.take(chunk);
-      free(chunk);
+      // Node allocates a buffer for each read.
+      if (chunk.length === chunk.buffer.byteLength) free(chunk);
     });
     socket.on('drain', () => {
       this.#blocked = false;

@@ -1,0 +1,19 @@
+// Frees a buffer at once. V8 collects the whole heap for every 64 MiB of new buffers that are left to it, which costs
+// more than sending or saving them.
+
+/** A closed port: a buffer that is transferred to it is gone. */
+let nowhere: { postMessage(message: undefined, transfer: ArrayBuffer[]): void } | undefined;
+
+/** Shorter buffers are not worth the call, and may be part of a pool. */
+const shortBytes = 16 * 1024;
+
+/** Frees the buffer under `bytes`, unless it is shared. All its views become empty: nobody else may have one. */
+export function free({ buffer, length }: Uint8Array): void {
+  if (length < shortBytes || !(buffer instanceof ArrayBuffer)) return;
+  if (nowhere === undefined) {
+    const { port1 } = new MessageChannel();
+    port1.close();
+    nowhere = port1;
+  }
+  nowhere.postMessage(undefined, [buffer]);
+}
