@@ -263,7 +263,7 @@ export const limits = {
   reconnectMaxMs: 1_000,
   /** On links that lose frames, a packet is sent again if it was not acknowledged for this long. */
   resendMs: 200,
-  /** Interval at which sessions check their timers. */
+  /** Shortest interval at which sessions check their timers. A mesh checks ten times for each heartbeat. */
   sessionTickMs: 20,
   /** Time from accepting a connection until the other end has authenticated. */
   handshakeMs: 5_000,

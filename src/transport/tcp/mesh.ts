@@ -211,7 +211,10 @@ class TcpMesh implements Mesh {
     this.#peers = members.map((member) =>
       member.rank === self.rank ? undefined : this.#peerOf(member),
     );
-    this.#timer = setInterval(() => this.#tick(), limits.sessionTickMs);
+    const { heartbeatMs = limits.heartbeatMs } = joining.options.session ?? {};
+    // Each tick wakes the thread, and takes a core from a worker for a moment.
+    const tickMs = Math.max(limits.sessionTickMs, heartbeatMs / 10);
+    this.#timer = setInterval(() => this.#tick(), tickMs);
     connections.forEach((connection, rank) => {
       // The connection may have broken while others joined.
       if (connection?.isOver === false) this.#peers[rank]?.attach(connection);
