@@ -126,8 +126,9 @@ export function readAt(
 /** SHA-256 of a file, in steps. */
 export function* hashFile(file: OpenFile): Generator<void, string> {
   const hash = createHash('sha256');
+  const piece = new Uint8Array(Math.min(file.size, pieceBytes));
   for (let at = 0; at < file.size; at += pieceBytes) {
-    hash.update(readAt(file, at, pieceBytes));
+    hash.update(readAt(file, at, piece.length, piece));
     yield;
   }
   return hash.digest('hex');

@@ -64,8 +64,9 @@ function readerOf({ name, files, ...tensor }: FiledTensor) {
     return block;
   };
   return {
-    readRows({ first, last: end }: Range): Uint8Array {
-      const whole = new Uint8Array((end - first) * rowBytes);
+    /** Reads rows to the start of `into`, or into a new array. */
+    readRows({ first, last: end }: Range, into?: Uint8Array): Uint8Array {
+      const whole = into ?? new Uint8Array((end - first) * rowBytes);
       for (let row = first; row < end;) {
         const number = Math.floor(row / step);
         const to = Math.min(end, (number + 1) * step);
@@ -98,7 +99,7 @@ export function* copyRows(tensor: FiledTensor, into: Uint8Array): Generator<void
   const { rows, rowBytes } = sizeOf(tensor);
   const step = blockRows(rowBytes);
   for (let first = 0; first < rows; first += step) {
-    into.set(readRows({ first, last: Math.min(rows, first + step) }), first * rowBytes);
+    readRows({ first, last: Math.min(rows, first + step) }, into.subarray(first * rowBytes));
     yield;
   }
 }
