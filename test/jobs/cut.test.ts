@@ -5,6 +5,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
+import { svm } from '../../src/models/linear/svm/model.ts';
+import { svr } from '../../src/models/linear/svm/numbers.ts';
 import { Host } from '../../src/supervisor/host.ts';
 import { freePort, lastEvent, perpetuum, start, withFolder } from '../helpers/command.ts';
 import { trainCopying, trainIn } from '../helpers/large-states.ts';
@@ -42,6 +44,15 @@ test('one partition: --partitions uses all hosts, and so does --memory that rank
       assert.ok(all.bytesSent > bytesSent, option);
     }
   }));
+
+test('one partition: with the hinge loss at any size, with the squared loss only below 16 million entries', () => {
+  const data = { storage: 'csr', columns: 2e6, nonzeros: 2e7 } as never;
+  const cutOf = (model: typeof svm | typeof svr, options: object) =>
+    model.cutBy!(data, { kernel: 'linear', ...options } as never, 4);
+  assert.equal([cutOf(svm, {}), cutOf(svr, {})], [undefined, undefined]);
+  assert.equal([cutOf(svm, { loss: 'hinge' }), cutOf(svr, { epsilon: 1 })], [1, 1]);
+  assert.is(cutOf(svm, { 'multi-class': 'crammer-singer' }), 1);
+});
 
 /** Runs `body` with hosts that cannot work alone, like those of release 0.1.0. */
 async function onAllHosts<T>(body: () => Promise<T>): Promise<T> {

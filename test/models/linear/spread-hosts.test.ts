@@ -1,4 +1,5 @@
 // Vectors over the columns that lie with the partitions of several hosts, and never come together. Hosts are simulated.
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -55,5 +56,17 @@ test('logistic takes two partitions for small wide data, on three hosts too', as
   assert.is((await train(`${line} --partitions 2`, [1])).objective, objective);
   assert.is.not((await train(`${line} --partitions 16`, [1])).objective, objective);
 });
+
+test('whole vectors: lanes of the hinge loss merge once a pass, if they have more columns than entries', () =>
+  withFolder(async (folder) => {
+    const path = join(folder, 'wide.svm');
+    const rowOf = (_: unknown, i: number) => `${i % 2} ${1 + 2 * i}:1 ${2 + 2 * i}:1\n`;
+    writeFileSync(path, Array.from({ length: 9000 }, rowOf).join(''));
+    const clocksOf = async (passes: number) => {
+      const line = `svm ${path} --loss hinge --partitions 2 --tolerance 1e-12 --passes ${passes}`;
+      return (await train(line, [1, 1])).clocks;
+    };
+    assert.is((await clocksOf(2)) - (await clocksOf(1)), 1);
+  }));
 
 test.run();

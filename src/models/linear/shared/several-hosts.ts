@@ -36,10 +36,13 @@ export const areShared = (hosts: number, { rows, columns, nonzeros }: Samples): 
 
 /**
  * Returns one partition, and so one host, for wide data that is not large. The multi-host solvers of mlr, svm and svr
- * take three to ten times as much CPU time as the single-host solvers.
+ * take three to ten times as much CPU time as the single-host solvers. A loss that is not smooth gets one host at any
+ * size: its solver cannot spread the vectors, and sends a whole copy for each partition.
  */
-export const oneHostFor = (data: Samples, hosts: number): number | undefined =>
-  hosts > 1 && canSpread(data) && data.nonzeros < large.entries ? 1 : undefined;
+export function oneHostFor(data: Samples, hosts: number, isSmooth = true): number | undefined {
+  const isSlower = !isSmooth || data.nonzeros < large.entries;
+  return hosts > 1 && canSpread(data) && isSlower ? 1 : undefined;
+}
 
 /** Rows count as short if their mean ‖x‖²/nλ is at most this. */
 const longestMean = 100;

@@ -133,7 +133,9 @@ export const svm = defineModel({
     return { ...lockStepOnly, landmarks: alone, gamma: alone };
   },
   cutBy: (data, options, hosts) =>
-    options.kernel === 'linear' ? oneHostFor(data, hosts) : undefined,
+    options.kernel === 'linear'
+      ? oneHostFor(data, hosts, lossOf(options) === 'squared')
+      : undefined,
   mustNotSpill({ kernel, weights }) {
     if (weights !== undefined) return weightsInMemory;
     return kernel === 'linear' ? undefined : '--kernel rbf keeps rows';

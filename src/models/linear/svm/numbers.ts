@@ -89,7 +89,7 @@ export const svr = defineModel({
   tolerance: largestGap(defaultTolerance),
   options: svrOptions,
   unused: () => lockStepOnly,
-  cutBy: (data, _, hosts) => oneHostFor(data, hosts),
+  cutBy: (data, options, hosts) => oneHostFor(data, hosts, isSquared(options)),
   mustNotSpill({ weights, interval }) {
     if (weights !== undefined) return weightsInMemory;
     return interval === undefined ? undefined : '--interval keeps rows';

@@ -135,7 +135,9 @@ function* ascend(
   const { kernels, partitions, options } = ctx;
   const shape = shapeOf(ctx);
   const { n, bytes, length } = shape;
-  const { rounds } = meetings(n, partitions);
+  // A round copies and merges the weights of all lanes, which must not take longer than visiting their rows.
+  const worth = Math.floor((n * shape.entries) / (partitions * Math.max(1, shape.d)));
+  const rounds = Math.max(1, Math.min(worth, meetings(n, partitions).rounds));
   const of = {
     rounds,
     passes: wasInside ? options.passes - steps : passesBefore(ctx),
