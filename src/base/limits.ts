@@ -258,7 +258,7 @@ export const limits = {
   /** A peer is lost when its port was closed for `refusedMs`. Hosts that wait for a peer check the port every `knockMs`. */
   refusedMs: 1_000,
   knockMs: 250,
-  /** Initial and maximum backoff before reconnecting. It doubles with each attempt. */
+  /** Initial and maximum backoff before reconnecting. It doubles with each attempt, and ends at a tick of the session. */
   reconnectMinMs: 20,
   reconnectMaxMs: 1_000,
   /** On links that lose frames, a packet is sent again if it was not acknowledged for this long. */

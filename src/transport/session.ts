@@ -77,9 +77,9 @@ export class Session {
   get hasRoom(): boolean {
     return !this.#full;
   }
-  /** Number of packets that the peer has acknowledged, or that were dropped because it is gone. */
-  get settled(): number {
-    return this.#queue.ackedSeq;
+  /** Number of packets that the peer has acknowledged; undefined once the session has ended. */
+  get acknowledged(): number | undefined {
+    return ended.has(this.#phase) ? undefined : this.#queue.ackedSeq;
   }
   /** Bytes in memory: sent and not acknowledged, received and not consumed. */
   get heldBytes(): { readonly sending: number; readonly receiving: number } {

@@ -161,7 +161,8 @@ export class Peer {
     if (input.kind === 'send') {
       this.#packets.packetsSent += 1;
       this.#unsettled.push(input.packet.payload);
-    } else if (input.kind === 'frame') this.#giveBackSettled();
+    }
+    this.#giveBackSettled();
     if (this.#carryingOut) return;
     this.#carryingOut = true;
     try {
@@ -177,7 +178,11 @@ export class Peer {
    * no harm is done: the peer ignores it, or finds its checksum wrong and connects anew.
    */
   #giveBackSettled(): void {
-    const open = this.#packets.packetsSent - this.#session.settled;
+    const { acknowledged } = this.#session;
+    // After the end of a session, payloads that the socket may not have written yet are left to the collector.
+    if (acknowledged === undefined) this.#unsettled.length = 0;
+    const open = this.#packets.packetsSent - (acknowledged ?? 0);
+    if (this.#unsettled.length <= open) return;
     for (const payload of this.#unsettled.splice(0, this.#unsettled.length - open))
       giveBack(payload);
   }
