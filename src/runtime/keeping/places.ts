@@ -119,12 +119,13 @@ export function copyParts(
 
 /** The error for a state that does not fit this run: a program may train differently on one host and on several. */
 export function unfit({ hosts }: Kept, { cluster }: Pick<RunPlan, 'cluster'>): SystemError {
+  const size = cluster?.size ?? 1;
   const rule = `the state is from a run on ${hosts} ${hosts === 1 ? 'host' : 'hosts'}`;
-  const found = `${cluster?.size ?? 1} would train differently`;
-  return new SystemError(
-    'ERR_CONFIG',
-    `${rule}, and ${found}: resume with the same number of hosts`,
-  );
+  const rest =
+    size === hosts
+      ? 'and does not fit this training: begin anew with --fresh'
+      : `and ${size} would train differently: resume with the same number of hosts`;
+  return new SystemError('ERR_CONFIG', `${rule}, ${rest}`);
 }
 
 /** Name under which a per-host part is saved. The rank is appended, except for rank 0. */

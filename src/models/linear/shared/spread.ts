@@ -1,13 +1,13 @@
 // Vectors over the columns of wide sparse rows, spread over the hosts. A column belongs to one of the partitions
 // whose rows have it, so that columns of few rows hardly travel. Pieces of a partition (src/memory/pieces.ts):
 //
-//   own      all vectors, for the columns that belong to the partition
+//   owned    all vectors, for the columns that belong to the partition
 //   seen     one vector, for all columns of the partition's rows, sorted by owner; the intercept is last
 //   summed   sums over the partition's rows, in the same order
 //
 // A vector has one number for each column, or `width` numbers where a model has several outputs.
 //
-//   show   own ─▶ seen of every partition            sum   summed of every partition, in their order ─▶ own
+//   show   owned ─▶ seen of every partition          sum   summed of every partition, in their order ─▶ owned
 //
 // Several outputs mean a lot of traffic. So during the turns of a dual ascent, which computes in f32, hosts send f32.
 // The values arrive in the second half of their f64 buffer, and are widened in place before use.
@@ -64,8 +64,11 @@ export type Columns = {
   readonly arrival: { isNarrow: boolean };
 };
 
-/** Name of the pieces with the vectors. */
-export const ownPieces = 'own';
+/**
+ * Name of the pieces with the vectors. A state saves them without their columns, so another rule for owners needs
+ * another name: older states are then refused.
+ */
+export const ownPieces = 'owned';
 const names = [ownPieces, 'numbers', 'seen', 'summed', 'given', 'sent', 'brought', 'chances'];
 export const spreadPieces = (partitions: number): Readonly<Record<string, number>> =>
   Object.fromEntries(names.map((name) => [name, partitions]));
