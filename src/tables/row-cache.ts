@@ -98,7 +98,7 @@ export function openRowCache(arena: Arena, table: TablePlan, cache: CachePlan, m
     isOwn: (row: number) => row >= own.first && row < own.last,
     placeOf: (slot: number) => cache.at + slot * rowBytes,
     /**
-     * The slot of a row. A new one has old values: nothing reads them before those of the owner have arrived. Undefined
+     * The slot of a row. A new one has old values: no push reads them before those of the owner have arrived. Undefined
      * when all slots are pinned.
      */
     tryClaim(row: number): number | undefined {
