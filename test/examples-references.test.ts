@@ -11,6 +11,7 @@ import { close, run } from '../src/index.ts';
 import { withFolder } from './helpers/command.ts';
 import { prngOf } from './helpers/lab.ts';
 import { solveLasso } from './oracle/lasso.ts';
+import { longTest } from './helpers/long.ts';
 
 test.after(close);
 
@@ -52,7 +53,7 @@ test('examples: PageRank is the distribution that a step leaves as it is', () =>
     rank.forEach((want, i) => assert.ok(Math.abs(tables['rank']![0]![i]! - want) < 1e-5, `${i}`));
   }));
 
-test('examples: word vectors are near those of words from the same texts', () =>
+longTest('examples: word vectors are near those of words from the same texts', () =>
   withFolder(async (folder) => {
     const prng = prngOf(7);
     // Four subjects with five words each; a text is about one. Words of a subject are never side by side with others.
@@ -78,7 +79,8 @@ test('examples: word vectors are near those of words from the same texts', () =>
       const own = near.filter(({ word }) => subject(word) === subject(order[i]!));
       assert.is(own.length, 4, `${order[i]}: ${near.map(({ word }) => word).join(' ')}`);
     });
-  }));
+  }),
+);
 
 test('examples: the factors leave no more of the rows than the best ones do', async () => {
   const prng = prngOf(8);

@@ -38,31 +38,34 @@ for (const name of examples) {
       assert.equal([code, out, err], [0, `${line}\n`, '']);
     });
   } else if (command !== undefined) {
-    // The dynamic schedule takes its time on all of the data.
-    (name.startsWith('05') ? longTest : test)(`perpetuum ${command}: works`, async () => {
+    // The dynamic schedule and word vectors take their time on all of the data.
+    (/^0[59]/.test(name) ? longTest : test)(`perpetuum ${command}: works`, async () => {
       const { code, out, err } = await perpetuum(command.split(' '));
       assert.is(code, 0, err);
       const said = Number(/objective of (?:about )?([\d.]+\d)/.exec(header)?.[1]);
       const got = Number(/^ +objective +([\d.]+)$/m.exec(out)?.[1]);
       assert.ok(Math.abs(got / said - 1) <= 0.05, `header ${said}, printed ${got}`);
     });
-    test(`examples/${name}: the same bits on 1, 2 and 3 hosts`, () =>
-      withFolder(async (place) => {
-        const [, program = '', file = ''] = command.split(' ');
-        const data = join(place, 'data.txt');
-        const text = file.endsWith('.gz') ? example(basename(file)) : readFileSync(file, 'utf8');
-        writeFileSync(data, text);
-        const words = ['train', program, data, '--consistency', 'bsp'];
-        const request = parse(words, models);
-        assert.ok(request.kind === 'job' && request.job.command === 'train');
-        const found = [];
-        const casts = some([[2], [1, 1], [1, 1, 1]], 2);
-        for (const threads of casts) {
-          const { done } = await trainSimulated(request.job, threads, noFaults);
-          found.push([done.modelHash, done.objective]);
-        }
-        assert.equal(found, Array(casts.length).fill(found[0]));
-      }));
+    (name.startsWith('07') ? longTest : test)(
+      `examples/${name}: the same bits on 1, 2 and 3 hosts`,
+      () =>
+        withFolder(async (place) => {
+          const [, program = '', file = ''] = command.split(' ');
+          const data = join(place, 'data.txt');
+          const text = file.endsWith('.gz') ? example(basename(file)) : readFileSync(file, 'utf8');
+          writeFileSync(data, text);
+          const words = ['train', program, data, '--consistency', 'bsp'];
+          const request = parse(words, models);
+          assert.ok(request.kind === 'job' && request.job.command === 'train');
+          const found = [];
+          const casts = some([[2], [1, 1], [1, 1, 1]], 2);
+          for (const threads of casts) {
+            const { done } = await trainSimulated(request.job, threads, noFaults);
+            found.push([done.modelHash, done.objective]);
+          }
+          assert.equal(found, Array(casts.length).fill(found[0]));
+        }),
+    );
   }
 }
 

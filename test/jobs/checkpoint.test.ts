@@ -12,6 +12,7 @@ import {
   start,
   withFolder,
 } from '../helpers/command.ts';
+import { longTest } from '../helpers/long.ts';
 
 const data = join(packageFolder, 'examples/data/digits.csv.gz');
 const line = ['train', 'kmeans', data, '--clusters', '30', '--restarts', '40', '--json'];
@@ -144,7 +145,7 @@ test('checkpoint: SIGUSR1 writes one, and the run goes on', () =>
     assert.match(ended.err, /the state after pass \d+ is saved in state/);
   }));
 
-test('checkpoint: states that are written leave no garbage behind (100 states of 12 MB)', () =>
+longTest('checkpoint: states that are written leave no garbage behind (100 states of 12 MB)', () =>
   withFolder(async (folder) => {
     const lines = Array.from({ length: 60_000 }, (_, user) => `${user} ${user % 499} ${user % 5}`);
     writeFileSync(join(folder, 'ratings'), lines.join('\n'));
@@ -155,6 +156,7 @@ test('checkpoint: states that are written leave no garbage behind (100 states of
       (await peakOf(['--checkpoint', 'state', '--every', '0.001s'])) - (await peakOf([]));
     // V8 collects after 64 MiB on each of the two threads that hold a state; two more states are in use.
     assert.ok(more < 2e8, `${Math.round(more / 1e6)} MB more`);
-  }));
+  }),
+);
 
 test.run();

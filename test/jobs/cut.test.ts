@@ -48,7 +48,7 @@ test('one partition: --partitions uses all hosts, and so does --memory that rank
 test('one partition: with the hinge loss at any size, with the squared loss only below 16 million entries', () => {
   const data = { storage: 'csr', columns: 2e6, nonzeros: 2e7 } as never;
   const cutOf = (model: typeof svm | typeof svr, options: object) =>
-    model.cutBy!(data, { kernel: 'linear', ...options } as never, 4);
+    model.cutBy!(data, { kernel: 'linear', ...options }, 4);
   assert.equal([cutOf(svm, {}), cutOf(svr, {})], [undefined, undefined]);
   assert.equal([cutOf(svm, { loss: 'hinge' }), cutOf(svr, { epsilon: 1 })], [1, 1]);
   assert.is(cutOf(svm, { 'multi-class': 'crammer-singer' }), 1);

@@ -149,7 +149,7 @@ test('ratings: train and evaluate mf from the command line', async () => {
   });
 });
 
-test('demo: topics of two centuries, printed, saved, and on a page', async () => {
+longTest('demo: topics of two centuries, printed, saved, and on a page', async () => {
   await withFolder(async (folder) => {
     const passes = all ? [] : ['--passes', '30'];
     const { code, out, err } = await perpetuum(['demo', '--out', 'm', ...passes], folder);

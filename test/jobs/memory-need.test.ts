@@ -21,6 +21,7 @@ import { findModel, specsFor } from '../helpers/registry.ts';
 import { trainOn } from '../helpers/models.ts';
 import { perpetuum, withFolder } from '../helpers/command.ts';
 import type { LooseModel } from '../../src/models/contract/model.ts';
+import { longTest } from '../helpers/long.ts';
 
 const [rows, each, columns, threads] = [40_000, 10, 50, 2];
 /** Logs, private memory of threads and other things that do not grow with the data. */
@@ -91,14 +92,15 @@ test('memory need: mf', () =>
     }
   }));
 
-test('memory need: one host has the factors of items once while mf is tried', () =>
+longTest('memory need: one host has the factors of items once while mf is tried', () =>
   withFolder(async (folder) => {
     const data = writeRatings(folder, { ratings: 20_000, users: 2000, items: 400_000 });
     const job = { data, passes: 1, options: { rank: 64 } };
     const more = (await takenBy('mf', { ...job, test: data })) - (await takenBy('mf', job));
     // To read another file takes 40 MB; a copy would take 109 MB.
     assert.ok(more < 60e6, `${more} bytes more`);
-  }));
+  }),
+);
 
 const resolved = (model: string) => findModel(model) as unknown as LooseModel;
 

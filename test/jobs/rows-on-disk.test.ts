@@ -20,6 +20,7 @@ import { withHost } from '../helpers/hosts.ts';
 import { prngOf } from '../helpers/lab.ts';
 import { sessionOf, trainOn } from '../helpers/models.ts';
 import { memory, openDisk, rows, writeSparse, writeTable } from '../helpers/on-disk.ts';
+import { longTest } from '../helpers/long.ts';
 
 const { folder, disk, filesLeft, trainFromFile } = openDisk();
 const two = writeSparse(join(folder, 'two.libsvm'), { classes: 2, base: 1 });
@@ -152,7 +153,7 @@ const scored = [
   ['neighbours', cells, {}],
 ] as const;
 
-test('rows on disk: predictions and scores are those of rows in memory', () =>
+longTest('rows on disk: predictions and scores are those of rows in memory', () =>
   withHost(2, async (host) => {
     const hooks = { signal: new AbortController().signal, onEvent: () => undefined };
     const input = { format: undefined, label: 'last', delimiter: undefined, header: undefined };
@@ -185,7 +186,8 @@ test('rows on disk: predictions and scores are those of rows in memory', () =>
       assert.equal(await predict({ housing: kept }), inMemory, name);
       assert.equal(filesLeft(), []);
     }
-  }));
+  }),
+);
 
 test('rows on disk: a thread reads range after range into the same memory', () =>
   withHost(1, async (host) => {

@@ -192,7 +192,7 @@ test('auto: the model is that of `train` with its options, also with categories 
   }
 });
 
-test('auto: days of a month are classes to all kinds of models', async () => {
+longTest('auto: days of a month are classes to all kinds of models', async () => {
   const data = join(folder, 'days.csv');
   const lines = Array.from({ length: 155 }, (_, i) => `${i % 7},${1 + (i % 31)}`);
   writeFileSync(data, `wind,day\n${lines.join('\n')}\n`);
@@ -226,7 +226,7 @@ test('auto: the best probabilities win where few rows are of one class; --by nam
   assert.match(wrong, /--by must be one of accuracy, auc, .*, got rmse/);
 });
 
-test('auto: a few rows are enough, of few and of very many columns', async () => {
+longTest('auto: a few rows are enough, of few and of very many columns', async () => {
   const kinds = ['well', 'ill', 'well'];
   const few = [draw(2), draw(2), draw(2)];
   assert.ok(kinds.includes(String((await new Auto().fit(few, kinds)).predictOne(few[0]!))));

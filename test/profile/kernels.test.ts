@@ -8,6 +8,7 @@ import { Lab } from '../../src/profile/kernel-lab.ts';
 import { chooseKernels, timeKernels } from '../../src/profile/kernels.ts';
 import { workOf, type KernelTimes } from '../../src/profile/measure-kernels.ts';
 import { readModule } from '../../src/wasm/module.ts';
+import { longTest } from '../helpers/long.ts';
 
 // The plain build: its kernels are those whose work is counted.
 process.env['PERPETUUM_KERNELS'] = 'release';
@@ -21,22 +22,25 @@ test('profile kernels: the data of every case is right for its kernel, which doe
   }
 });
 
-test('profile kernels: from memory a dot product takes little more than its bytes do', async () => {
-  const results: KernelTimes[] = [];
-  const isNear = ({ sizes }: KernelTimes) => Math.abs(Math.log(sizes.at(-1)!.limit!.share)) < 0.9;
-  // Other programs use the memory, too: the measurement is good when they left some in one of three.
-  while (results.length < 3 && !results.some(isNear)) {
-    await timeKernels(['f32_dot'], (times) => results.push(times));
-  }
-  const [{ sizes }] = results.slice(-1) as [KernelTimes];
-  const { limit, ns, scalarNs = 0 } = sizes.at(-1)!;
-  assert.is(limit?.by, 'bandwidth');
-  const share = limit?.share ?? 0;
-  assert.ok(share > 1 / 2.5 && share < 2.5, `${share} of the bandwidth`);
-  assert.ok(ns > 0.01 && ns < 20, `${ns} ns`);
-  assert.ok(scalarNs / ns > 0.8, 'vectors do not make it slower');
-  assert.ok(sizes[0]!.ns < ns, 'a cache is faster than memory');
-});
+longTest(
+  'profile kernels: from memory a dot product takes little more than its bytes do',
+  async () => {
+    const results: KernelTimes[] = [];
+    const isNear = ({ sizes }: KernelTimes) => Math.abs(Math.log(sizes.at(-1)!.limit!.share)) < 0.9;
+    // Other programs use the memory, too: the measurement is good when they left some in one of three.
+    while (results.length < 3 && !results.some(isNear)) {
+      await timeKernels(['f32_dot'], (times) => results.push(times));
+    }
+    const [{ sizes }] = results.slice(-1) as [KernelTimes];
+    const { limit, ns, scalarNs = 0 } = sizes.at(-1)!;
+    assert.is(limit?.by, 'bandwidth');
+    const share = limit?.share ?? 0;
+    assert.ok(share > 1 / 2.5 && share < 2.5, `${share} of the bandwidth`);
+    assert.ok(ns > 0.01 && ns < 20, `${ns} ns`);
+    assert.ok(scalarNs / ns > 0.8, 'vectors do not make it slower');
+    assert.ok(sizes[0]!.ns < ns, 'a cache is faster than memory');
+  },
+);
 
 test('profile kernels: what a step has to do is counted', () => {
   // x and y are read, y is written; a multiplication and an addition.

@@ -14,7 +14,7 @@ import { carryOut } from '../../src/report/runner.ts';
 import { spreadOf, together } from '../../src/report/spread.ts';
 import { findBrowser, withBrowser } from '../helpers/browser.ts';
 import { perpetuum, withFolder } from '../helpers/command.ts';
-import { all } from '../helpers/long.ts';
+import { all, longTest } from '../helpers/long.ts';
 import { resultsOf } from '../helpers/report-runs.ts';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
@@ -134,7 +134,7 @@ test('report: axes end at round numbers around the data; seeds are joined at the
   assert.equal(together(courses).at(-1), { x: 2, low: 2, middle: 4, high: 12 });
 });
 
-test('report: a run without a process of its own gives what its command gives', async () => {
+longTest('report: a run without a process of its own gives what its command gives', async () => {
   const digits = exampleData('digits.csv.gz');
   // A program has options of its own.
   const options = ['--drop', '64', '--rank', '3', '--consistency', 'bsp'];

@@ -13,7 +13,7 @@ import {
   type Solved,
 } from '../helpers/designs.ts';
 import { drive, driving } from '../helpers/driven.ts';
-import { all, some } from '../helpers/long.ts';
+import { all, longTest, some } from '../helpers/long.ts';
 
 /** Distance of a run from the optimum after `updates` updates. */
 function above({ trace }: Solved, updates: number, least: number): number {
@@ -47,41 +47,44 @@ test('T8: priorities |δβ| + η and (δβ)² get further than uniform with as m
   });
 });
 
-test('T9: U at once take 1/U of the phases while correlation is small, or filtered', async () => {
-  await driving((host) => {
-    const size = { rows: 400, columns: 128, seed: 4 };
-    const loose = designOf(autoregressive(size, 0.2), 4, { truth: 12 });
-    const tight = designOf(blocks(size, 16, 0.9), 4, { truth: 12 });
-    for (const [design, threshold, least] of [
-      [loose, 1, 0.7],
-      [loose, 0.5, 0.7],
-      // Eight blocks: at most eight at once.
-      [tight, 0.5, 0.7],
-    ] as const) {
-      const { value } = optimum(design, 1e-9);
-      // Added up over seeds: a single run ends when chance finds the last variable.
-      const phases = (phaseSize: number) => {
-        const ask: Ask = { kind: 'random', passes: 50, ...fine, threshold, phaseSize };
-        const seeds = some([1, 2, 3, 4, 5, 6], 3);
-        return seeds.reduce((sum, seed) => {
-          return sum + reached(drive(host, design, { ...ask, seed }), value, 1e-3).phases;
-        }, 0);
-      };
-      const alone = phases(1);
-      for (const U of all ? [2, 4, 8] : [8]) {
-        const gain = alone / phases(U);
-        assert.ok(gain >= least * U, `U = ${U}, threshold ${threshold}: ${gain}-fold`);
+longTest(
+  'T9: U at once take 1/U of the phases while correlation is small, or filtered',
+  async () => {
+    await driving((host) => {
+      const size = { rows: 400, columns: 128, seed: 4 };
+      const loose = designOf(autoregressive(size, 0.2), 4, { truth: 12 });
+      const tight = designOf(blocks(size, 16, 0.9), 4, { truth: 12 });
+      for (const [design, threshold, least] of [
+        [loose, 1, 0.7],
+        [loose, 0.5, 0.7],
+        // Eight blocks: at most eight at once.
+        [tight, 0.5, 0.7],
+      ] as const) {
+        const { value } = optimum(design, 1e-9);
+        // Added up over seeds: a single run ends when chance finds the last variable.
+        const phases = (phaseSize: number) => {
+          const ask: Ask = { kind: 'random', passes: 50, ...fine, threshold, phaseSize };
+          const seeds = some([1, 2, 3, 4, 5, 6], 3);
+          return seeds.reduce((sum, seed) => {
+            return sum + reached(drive(host, design, { ...ask, seed }), value, 1e-3).phases;
+          }, 0);
+        };
+        const alone = phases(1);
+        for (const U of all ? [2, 4, 8] : [8]) {
+          const gain = alone / phases(U);
+          assert.ok(gain >= least * U, `U = ${U}, threshold ${threshold}: ${gain}-fold`);
+        }
+        const most = alone / phases(64);
+        const isTight = design === tight;
+        const says = `U = 64, threshold ${threshold}: ${most}-fold`;
+        assert.ok(isTight ? most > 5 && most < 12 : most > 20, says);
       }
-      const most = alone / phases(64);
-      const isTight = design === tight;
-      const says = `U = 64, threshold ${threshold}: ${most}-fold`;
-      assert.ok(isTight ? most > 5 && most < 12 : most > 20, says);
-    }
-    const ask: Ask = { kind: 'random', passes: 200, ...fine, threshold: 1, phaseSize: 64 };
-    const { diverged } = drive(host, tight, ask);
-    assert.is(diverged, 1, 'U = 64 without the filter, correlated');
-  });
-});
+      const ask: Ask = { kind: 'random', passes: 200, ...fine, threshold: 1, phaseSize: 64 };
+      const { diverged } = drive(host, tight, ask);
+      assert.is(diverged, 1, 'U = 64 without the filter, correlated');
+    });
+  },
+);
 
 test('T10: updates at once end near where the same ones do one after the other, if filtered', async () => {
   await driving((host) => {
@@ -161,7 +164,7 @@ test('T12: unscheduled, more than J/ρ(XᵀX) + 1 at once diverges; scheduled it
   });
 });
 
-test('dynamic needs at most a third of the updates of random, to the same gap', async () => {
+longTest('dynamic needs at most a third of the updates of random, to the same gap', async () => {
   await driving((host) => {
     // Random sees its end as soon as it comes.
     const often = { certifyEvery: 0.1 } as const;

@@ -6,7 +6,7 @@ import type { Prng } from '../../src/base/prng.ts';
 import { defineProgram } from '../../src/program/program.ts';
 import type { Consistency } from '../../src/tables/freshness.ts';
 import { runCluster, type ClusterRun } from '../helpers/cluster.ts';
-import { all } from '../helpers/long.ts';
+import { all, longTest } from '../helpers/long.ts';
 
 /** Four hosts of two workers, one of which takes nine times as long. */
 const slow = { hosts: 4, threads: 2, slowRank: 3, audit: false } as const;
@@ -96,7 +96,7 @@ function regretShare(staleness: number, clocks: number, assumed = staleness): nu
   return regret / (4 * Math.sqrt(spread * clocks * many));
 }
 
-test('T4: regret of SGD is at most 4FL√(2(s + 1)PT)', () => {
+longTest('T4: regret of SGD is at most 4FL√(2(s + 1)PT)', () => {
   for (const staleness of [0, 7]) {
     for (const times of [1, 8]) {
       const share = regretShare(staleness, times * (staleness + 1));

@@ -3,7 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { RestartMachine } from '../../src/launcher/restart-machine.ts';
-import { all } from '../helpers/long.ts';
+import { all, some } from '../helpers/long.ts';
 import { fuzzRestarts, type Planted } from '../helpers/restarts-fuzz.ts';
 
 const seeds = Number(process.env['PERPETUUM_SEEDS'] ?? (all ? 10_000 : 1000));
@@ -57,7 +57,7 @@ const bugs: readonly (readonly [name: string, planted: Planted, words: RegExp])[
   ['a signal that nobody hears', { machine: deaf }, /stopped (?:begins again|goes on)/],
 ];
 
-for (const [name, planted, words] of bugs) {
+for (const [name, planted, words] of some(bugs, 2)) {
   test(`simulated launches: a planted bug is found (${name})`, () => {
     const isFound = (seed: number) =>
       fuzzRestarts(seed, planted).findings.some((line) => words.test(line));

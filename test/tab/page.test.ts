@@ -16,7 +16,7 @@ import { workbookOf } from '../helpers/archives.ts';
 import { findBrowser, withBrowser } from '../helpers/browser.ts';
 import { packageFolder } from '../helpers/command.ts';
 import { prngOf } from '../helpers/lab.ts';
-import { all } from '../helpers/long.ts';
+import { all, longTest } from '../helpers/long.ts';
 import { openWebContext } from '../helpers/web-context.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-table-page-'));
@@ -79,7 +79,7 @@ test('table page: the worker finds the model of `perpetuum train auto`, and desc
   assert.equal([card.model, card.modelHash], [own.chosen?.model, own.modelHash]);
 });
 
-test('table page: it doubts a model as the terminal does, without options', async () => {
+longTest('table page: it doubts a model as the terminal does, without options', async () => {
   const prng = prngOf(5);
   let stock = 500;
   const days = Array.from({ length: 300 }, (_, i) => {
@@ -101,7 +101,7 @@ test('table page: it doubts a model as the terminal does, without options', asyn
   assert.is(chance.last.outcome.isGuess, true);
 });
 
-test('table page: a column that tells the answer can be left out', async () => {
+longTest('table page: a column that tells the answer can be left out', async () => {
   const prng = prngOf(7);
   const rows = Array.from({ length: 200 }, () => {
     const left = prng.below(3) === 0;

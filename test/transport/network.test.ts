@@ -8,7 +8,7 @@ import { lastEvent, perpetuum, withFolder } from '../helpers/command.ts';
 import { whyNoNamespaces, whyNoRates, withNet, type NetHost } from '../helpers/namespaces.ts';
 import { digits, nothingLeft, resultOf, secretIn, startRanks } from '../helpers/network-runs.ts';
 import type { Result } from '../helpers/network-runs.ts';
-import { all } from '../helpers/long.ts';
+import { all, longTest } from '../helpers/long.ts';
 
 const reason = whyNoNamespaces();
 if (reason !== undefined) process.stdout.write(`SKIPPED runs over a real network: ${reason}\n`);
@@ -121,19 +121,22 @@ for (const end of all ? (['switch', 'own'] as const) : (['own'] as const)) {
   });
 }
 
-test('network: connections that are reset come back, and are counted: the same model', async () => {
-  if (reason !== undefined) return;
-  const links = await disturbed(3, async (last) => {
-    for (let times = 0; times < 3; times++) {
-      last.reset();
-      await pause(200);
-      last.hearAll();
-      await pause(200);
-    }
-  });
-  assert.ok(links.at(-1)!.reconnects >= 1, `reconnects ${links.at(-1)!.reconnects}`);
-  assert.is(links[0]!.reconnects, 0, 'other links stand');
-});
+longTest(
+  'network: connections that are reset come back, and are counted: the same model',
+  async () => {
+    if (reason !== undefined) return;
+    const links = await disturbed(3, async (last) => {
+      for (let times = 0; times < 3; times++) {
+        last.reset();
+        await pause(200);
+        last.hearAll();
+        await pause(200);
+      }
+    });
+    assert.ok(links.at(-1)!.reconnects >= 1, `reconnects ${links.at(-1)!.reconnects}`);
+    assert.is(links[0]!.reconnects, 0, 'other links stand');
+  },
+);
 
 test('network: silence that outlasts connections, and no peer: the same model', async () => {
   if (reason !== undefined || !all) return;

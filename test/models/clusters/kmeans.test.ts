@@ -149,7 +149,7 @@ test('standardized, a column of large numbers counts as much as another', async 
   assert.equal([await isFound(true), await isFound(false)], [true, false]);
 });
 
-test('auto finds the number of groups, on threads and hosts', async () => {
+longTest('auto finds the number of groups, on threads and hosts', async () => {
   for (const groups of [3, 18]) {
     const X = rowsOf(300, groups, 60);
     const model = await new Kmeans({ clusters: 'auto' }).fit(X);

@@ -11,6 +11,7 @@ import { close, fit, neverUp } from '../../helpers/mf.ts';
 import { tensorOf } from '../../helpers/models.ts';
 import { predicted, type Factors, type Triple } from '../../oracle/factorization.ts';
 import { implicitMinimum, implicitObjective } from '../../oracle/implicit.ts';
+import { longTest } from '../../helpers/long.ts';
 
 test('mf --implicit: objective and minimum of the dense form in float64', async () => {
   await withHost(2, async (host) => {
@@ -43,7 +44,7 @@ test('mf --implicit: objective and minimum of the dense form in float64', async 
   });
 });
 
-test('mf: recommended items are compared with liked ones, beside popular items', async () => {
+longTest('mf: recommended items are compared with liked ones, beside popular items', async () => {
   const known = { users: 60, items: 30 };
   const prng = prngOf(9);
   // Users like the items of their own third; a tenth of that is held back.

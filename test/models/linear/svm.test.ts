@@ -63,30 +63,36 @@ function check(outcome: TrainOutcome, at: number, least: number, label: string):
   assert.ok(outcome.converged, `${label}: gap ${outcome.gap}`);
 }
 
-test('svm: many columns, whose means are far from 0, take a few of Newton’s steps', async () => {
-  const { uniform } = prngOf(8);
-  const columns = 520;
-  const values = Array.from({ length: 8 * columns }, () =>
-    Array.from({ length: columns }, (_, j) => Math.fround(uniform() + (j % 5))),
-  );
-  const targets = values.map(([a = 0, b = 0]) => (a + b + uniform() > 2.5 ? 1 : 0));
-  const samples = { storage: 'f32', values, targets, columns, classes: 2, scale: 1 } as const;
-  const hashes = new Set<string>();
-  for (const threads of [1, 2]) {
-    await withHost(threads, async (host) => {
-      for (const intercept of threads === 1 ? [true, false] : [true]) {
-        const ask = { lambda: 1e-3, intercept };
-        const request = { tolerance: 1e-4, partitions: 2 };
-        const { outcome, weights, hash, ...solved } = await solve(host, samples, ask, request);
-        if (intercept) hashes.add(hash);
-        const at = objective(problemOf(samples, ask), [...weights, ...solved.intercept]);
-        assert.ok(Math.abs(at / outcome.objective - 1) < 1e-5, `${at}, said ${outcome.objective}`);
-        assert.ok(outcome.converged && outcome.passes < 300, `${outcome.passes} passes`);
-      }
-    });
-  }
-  assert.is(hashes.size, 1, 'the same model on any number of threads');
-});
+longTest(
+  'svm: many columns, whose means are far from 0, take a few of Newton’s steps',
+  async () => {
+    const { uniform } = prngOf(8);
+    const columns = 520;
+    const values = Array.from({ length: 8 * columns }, () =>
+      Array.from({ length: columns }, (_, j) => Math.fround(uniform() + (j % 5))),
+    );
+    const targets = values.map(([a = 0, b = 0]) => (a + b + uniform() > 2.5 ? 1 : 0));
+    const samples = { storage: 'f32', values, targets, columns, classes: 2, scale: 1 } as const;
+    const hashes = new Set<string>();
+    for (const threads of [1, 2]) {
+      await withHost(threads, async (host) => {
+        for (const intercept of threads === 1 ? [true, false] : [true]) {
+          const ask = { lambda: 1e-3, intercept };
+          const request = { tolerance: 1e-4, partitions: 2 };
+          const { outcome, weights, hash, ...solved } = await solve(host, samples, ask, request);
+          if (intercept) hashes.add(hash);
+          const at = objective(problemOf(samples, ask), [...weights, ...solved.intercept]);
+          assert.ok(
+            Math.abs(at / outcome.objective - 1) < 1e-5,
+            `${at}, said ${outcome.objective}`,
+          );
+          assert.ok(outcome.converged && outcome.passes < 300, `${outcome.passes} passes`);
+        }
+      });
+    }
+    assert.is(hashes.size, 1, 'the same model on any number of threads');
+  },
+);
 
 test('svm: many rows end at the weights of Newton’s last step, far within the tolerance', async () => {
   const { uniform } = prngOf(3);
