@@ -47,6 +47,7 @@ export function marginNeeds(
 export async function solveMargin(session: Session, asked: Asked, own: Own) {
   const { data, seed, audit, tolerance = defaultTolerance, passes = defaultPasses } = asked;
   // Only several hosts take this path. A single host uses dual ascent, which needs half the time and half the memory.
+  // Passing its weights from host to host does not work: with rows in that order it needs many times the passes.
   if (own.squared && (await haveSharedVectors(session, data, own.lambda))) {
     const { solveSquares } = await import('./squares.ts');
     return solveSquares(session, { ...asked, tolerance, passes }, own);
