@@ -41,12 +41,12 @@ export function owners_count(
 }
 
 /**
- * Numbers the columns of `partition`: those of one owner get consecutive places, in their order. All arrays are i32.
+ * Gives each column of `partition` a place. Columns of one owner get consecutive places, ascending. Arrays are i32.
  *
  *   next     by owner: the place of its next column. The columns that `partition` owns must begin at 0
  *   listed   by partition p: the index in `ids` at which the list of p goes on
  *   places   gets the place of each column of `partition`, in the order of the columns
- *   ids      gets, at the place of each own column, the column; in the list of p, the places of those that p uses
+ *   ids      gets each own column at its place, and in the list of p the places of the own columns that p uses
  */
 export function owners_place(
   words: i32, partitions: i32, partition: i32, marks: usize, next: usize, listed: usize, places: usize, ids: usize,

@@ -98,8 +98,8 @@ export function openRowCache(arena: Arena, table: TablePlan, cache: CachePlan, m
     isOwn: (row: number) => row >= own.first && row < own.last,
     placeOf: (slot: number) => cache.at + slot * rowBytes,
     /**
-     * The slot of a row. A new one has old values: no push reads them before those of the owner have arrived. Undefined
-     * when all slots are pinned.
+     * The slot of a row; undefined when all slots are pinned. A new slot is not cleared, since no push reads the row
+     * before the owner's values have arrived.
      */
     tryClaim(row: number): number | undefined {
       const known = slotOf(row);
