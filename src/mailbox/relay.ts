@@ -11,6 +11,7 @@
 //
 //   rank i ══ shared … flush ══▶ rank j ══ flushed ══▶ rank i ══ report ══▶ rank 0
 import { assert } from '../base/assert.ts';
+import { copyBytes } from '../base/copy.ts';
 import { limits } from '../base/limits.ts';
 import type {
   Assignment,
@@ -243,7 +244,7 @@ export class Relay {
       const payload = borrow(packet.bytes);
       let at = 0;
       for (const part of packet.parts) {
-        payload.set(memory.subarray(part.at, part.at + part.bytes), at);
+        copyBytes(memory.subarray(part.at, part.at + part.bytes), payload, at);
         at += part.bytes;
       }
       const parts = packet.parts.flatMap(({ space, from, bytes }) => [space, from, bytes]);
@@ -279,7 +280,7 @@ export class Relay {
       let at = 0;
       for (const part of partsOf(numbers)) {
         assert(at + part.bytes <= payload.length, 'a packet has the bytes that it names');
-        memory.set(payload.subarray(at, at + part.bytes), spaces.at(part));
+        copyBytes(payload.subarray(at, at + part.bytes), memory, spaces.at(part));
         at += part.bytes;
       }
     });

@@ -4,6 +4,7 @@
 //
 // A borrowed payload has one holder, and `Network.send` takes that hold over. A payload that is never given back is
 // collected like any other buffer.
+import { copyBytes } from '../base/copy.ts';
 import { limits } from '../base/limits.ts';
 
 /** Shorter payloads get new memory. */
@@ -29,7 +30,7 @@ export function borrow(bytes: number): Uint8Array {
 /** A borrowed copy. */
 export function borrowCopy(bytes: Uint8Array): Uint8Array {
   const copy = borrow(bytes.length);
-  copy.set(bytes);
+  copyBytes(bytes, copy, 0);
   return copy;
 }
 

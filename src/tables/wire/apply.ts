@@ -1,5 +1,6 @@
 // Adds the deltas of payloads to the rows of tables. The payloads must have passed checkPayload.
 import { assert } from '../../base/assert.ts';
+import { copyBytes } from '../../base/copy.ts';
 import { notFinite } from '../fold.ts';
 import { reduceEntries, reduceRows, reduceSpan } from '../reduce.ts';
 import { mergeSparseRow } from '../sparse-rows.ts';
@@ -35,7 +36,11 @@ export function stageSection(
   assert(table !== undefined, 'the payload was checked');
   const { stage, values: decoded } = stageOf(place);
   const { keyBytes, values: n } = bodyOf(section, table.columns);
-  place.arena.u8.set(payload.subarray(section.body, section.body + section.bodyBytes), stage);
+  copyBytes(
+    payload.subarray(section.body, section.body + section.bodyBytes),
+    place.arena.u8,
+    stage,
+  );
   const { encoding, count } = section;
   const isFull = encoding === encodings.full;
   const values = isFull ? stage + keyBytes : decoded;
