@@ -243,8 +243,12 @@ export const limits = {
   framePayloadBytesMax: 32 * MiB,
   /** Data that a host accepts from one peer before its listener has consumed it. */
   windowBytes: 64 * MiB,
-  /** Length of a send queue at which bulk senders must pause; they may go on at half of it. */
+  /**
+   * Length of a send queue at which bulk senders must pause; they may go on at half of it. A host divides it among its
+   * TCP links, and each gets at least `sendSoftBytesMin`.
+   */
   sendSoftBytes: 16 * MiB,
+  sendSoftBytesMin: 4 * MiB,
   /** A send queue never grows longer than this: offering more is a bug of the sender. */
   sendHardBytes: 256 * MiB,
   /** Buffers of acknowledged packets that a host keeps for later ones. */

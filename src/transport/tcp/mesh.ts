@@ -269,6 +269,10 @@ class TcpMesh implements Mesh {
     const { rank } = member;
     const config: SessionConfig = {
       ...sessionDefaults,
+      softBytes: Math.max(
+        limits.sendSoftBytesMin,
+        Math.floor(limits.sendSoftBytes / (this.size - 1)),
+      ),
       ...options.session,
       rank: self.rank,
       peer: rank,
