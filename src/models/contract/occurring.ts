@@ -68,6 +68,17 @@ function* entriesOf(ctx: Context<unknown>, partition: number) {
   }
 }
 
+/** Fills this partition's share of `list`. */
+function listColumns(
+  { arena, kernels, data, options, partitions }: Context<Task>,
+  partition: number,
+) {
+  const { marks, before, list } = options;
+  const { first, last } = rangeOf(wordsOf((data as Samples).columns), partitions, partition);
+  const out = list + arena.i32[before / 4 + first]! * 4;
+  kernels.occurring_list(last - first, first * 32, marks + first * 4, out);
+}
+
 /** Scatters this partition's share of the weights to the original columns. Columns that do not occur get zeros. */
 function widen(ctx: Context<Task>, partition: number): void {
   const { arena, kernels, options, partitions } = ctx;
@@ -91,6 +102,7 @@ export const occurringColumns = defineProgram<Task, PartitionWork, null>({
   push(ctx, { partition }) {
     const { kernels, options } = ctx;
     const { kind, marks, before, list } = options;
+    if (kind === 'number') listColumns(ctx, partition);
     if (kind === 'restore') widen(ctx, partition);
     if (kind !== 'mark' && (ctx.data as Samples).spill !== undefined) return;
     for (const [count, index] of entriesOf(ctx, partition)) {
@@ -148,9 +160,7 @@ async function numberColumns(
   const count = kernels.occurring_count(words, marks, before);
   arena.i32[before / 4 + words] = count;
   if (count > shareMax * data.columns) return undefined;
-  const list = arena.allocate(count * 4);
-  kernels.occurring_list(words, 0, marks, list);
-  return { marks, before, list, count };
+  return { marks, before, list: arena.allocate(count * 4), count };
 }
 
 /** The warm-start model, reduced to the columns that occur. */
