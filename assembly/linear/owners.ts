@@ -3,7 +3,7 @@
 //   marks    a bitmap of `words` 32-bit words for each partition: the columns that its rows use
 //   owner    of a column in word i: the first partition that uses it, counting from i mod partitions, in a circle
 //
-// Each kernel looks at the columns of one `partition`. All partitions find the same owners by themselves.
+// Each kernel looks at the columns of one `partition` in words [first, last). All partitions find the same owners.
 
 // @ts-ignore: decorator
 @inline
@@ -25,9 +25,9 @@ function advance(counts: usize, partition: i32, count: i32): i32 {
  * `partition` owns and p uses, 0 for `partition` itself.
  */
 export function owners_count(
-  words: i32, partitions: i32, partition: i32, marks: usize, taken: usize, common: usize,
+  first: i32, last: i32, words: i32, partitions: i32, partition: i32, marks: usize, taken: usize, common: usize,
 ): void {
-  for (let word = 0; word < words; word++) {
+  for (let word = first; word < last; word++) {
     let left = marksOf(words, partition, word, marks);
     for (let owner = word % partitions; left; owner = owner + 1 == partitions ? 0 : owner + 1) {
       const owned = left & marksOf(words, owner, word, marks);
@@ -45,30 +45,50 @@ export function owners_count(
  *
  *   next     by owner: the place of its next column. The columns that `partition` owns must begin at 0
  *   listed   by partition p: the index in `ids` at which the list of p goes on
- *   places   gets the place of each column of `partition`, in the order of the columns
+ *   places   gets the place of each column of `partition` in these words, in the order of the columns
  *   ids      gets each own column at its place, and in the list of p the places of the own columns that p uses
  */
 export function owners_place(
-  words: i32, partitions: i32, partition: i32, marks: usize, next: usize, listed: usize, places: usize, ids: usize,
+  first: i32, last: i32, words: i32, partitions: i32, partition: i32, marks: usize, next: usize, listed: usize,
+  places: usize, ids: usize,
 ): void {
-  for (let word = 0; word < words; word++) {
+  for (let word = first; word < last; word++) {
     const used = marksOf(words, partition, word, marks);
     let left = used;
     for (let owner = word % partitions; left; owner = owner + 1 == partitions ? 0 : owner + 1) {
       const owned = left & marksOf(words, owner, word, marks);
       left ^= owned;
-      const first = advance(next, owner, popcnt(owned));
-      for (let bits = owned, place = first; bits; bits &= bits - 1, place++) {
+      const start = advance(next, owner, popcnt(owned));
+      for (let bits = owned, place = start; bits; bits &= bits - 1, place++) {
         store<i32>(places + (<usize>popcnt(used & ~bits & (bits - 1)) << 2), place);
         if (owner == partition) store<i32>(ids + (<usize>place << 2), (word << 5) + ctz(bits));
       }
       for (let p = 0; owner == partition && p < partitions; p++) {
         if (p == partition) continue;
         for (let bits = owned & marksOf(words, p, word, marks); bits; bits &= bits - 1) {
-          store<i32>(ids + (<usize>advance(listed, p, 1) << 2), first + popcnt(owned & ~bits & (bits - 1)));
+          store<i32>(ids + (<usize>advance(listed, p, 1) << 2), start + popcnt(owned & ~bits & (bits - 1)));
         }
       }
     }
     places += <usize>popcnt(used) << 2;
+  }
+}
+
+/** Returns the number of entries in `count` sparse rows of a directory (../data.ts). */
+export function directory_entries(count: i32, directory: usize): i32 {
+  let entries = 0;
+  for (let i = 0; i < count; i++, directory += 16) entries += load<i32>(directory, 8);
+  return entries;
+}
+
+/** Copies the column indices of `count` sparse rows to `out`, one row after the other, and points the directory there. */
+export function directory_gather(count: i32, directory: usize, out: usize): void {
+  for (let i = 0; i < count; i++, directory += 16) {
+    const from = load<usize>(directory), bytes = <usize>load<i32>(directory, 8) << 2;
+    let at: usize = 0;
+    for (; at + 16 <= bytes; at += 16) v128.store(out + at, v128.load(from + at));
+    for (; at < bytes; at += 4) store<i32>(out + at, load<i32>(from + at));
+    store<usize>(directory, out);
+    out += bytes;
   }
 }

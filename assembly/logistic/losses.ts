@@ -109,6 +109,7 @@ export function losses_begin(
  *   apart     rows with a negative slope, such as rows of class 1, add their gradient at g + apart
  *   sums[2]   total weight of the misclassified rows; for HINGE, their count
  *   sums[6]   the part of sums[1] that comes from rows with a negative slope
+ *   sums[10]  the same part of sums[0]
  *   work      2 (d + 16) · 4 + 32 bytes
  */
 export function losses_evaluate(
@@ -130,7 +131,10 @@ export function losses_evaluate(
     // Clamping the score is safe: for a huge score the slope is practically 0, and so is slope · score.
     const energy: f64 = loss == LOGISTIC ? slope * max<f64>(-1e3, min<f64>(1e3, score)) : slope * score;
     add(sums + 8, c * (value - energy));
-    if (u < 0) add(sums + 48, c * (value - energy));
+    if (u < 0) {
+      add(sums + 48, c * (value - energy));
+      add(sums + 80, c * value);
+    }
     if (loss == LOGISTIC || loss == HINGE) {
       const isWrong = y > 0 ? score <= 0 : score > 0;
       add(sums + 16, isWrong ? (loss == HINGE ? f64(own > 0) : own) : 0);

@@ -98,7 +98,7 @@ onEveryBuild('losses_*: sums, gradients and curvatures of weighted rows with off
       allClose(lab.f64(begun, 2), [labels, exposed], 1e-12 * count, `${loss.name}: first sums`);
 
       const z = lab.output(Float64Array.from(scores));
-      const [h, sums] = [lab.output(8 * count), lab.output(new Float64Array(8))];
+      const [h, sums] = [lab.output(8 * count), lab.output(new Float64Array(11))];
       const g = lab.output(new Float64Array(2 * (columns + 1)));
       const work = lab.output(8 * (columns + 17) + 32);
       lab.kernels.losses_evaluate(
@@ -131,6 +131,8 @@ onEveryBuild('losses_*: sums, gradients and curvatures of weighted rows with off
       );
       const wantDual = sum((i) => at(i, 0) - slopes[i]! * scores[i]!);
       close(dual, wantDual, 1e-7, `${label}: dual`);
+      const below = sum((i) => (slopes[i]! < 0 ? at(i, 0) : 0));
+      close(lab.f64(sums, 11)[10]!, below, 1e-10, `${label}: loss of rows with negative slopes`);
       const isWrong = (i: number) => (y[i]! > 0 ? scores[i]! <= 0 : scores[i]! > 0);
       const wrongOf = {
         0: total((i) => Number(isWrong(i))),

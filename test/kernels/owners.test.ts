@@ -33,7 +33,10 @@ onEveryBuild('owners of columns: counted, and placed by owner', (lab) => {
       const what = `${columns} columns, partition ${own} of ${partitions}`;
       const at = lab.input(marks);
       const [taken, common] = [0, 1].map(() => lab.output(new Int32Array(partitions)));
-      lab.kernels.owners_count(words, partitions, own, at, taken!, common!);
+      // In two calls, as for long bitmaps.
+      const half = words >> 1;
+      lab.kernels.owners_count(0, half, words, partitions, own, at, taken!, common!);
+      lab.kernels.owners_count(half, words, words, partitions, own, at, taken!, common!);
       const lists = all.map((p) => (p === own ? [] : owned(p, own)));
       const counts = Int32Array.from(all, (p) => owned(own, p).length);
       same(lab.i32(taken!, partitions), counts, what);
@@ -51,7 +54,9 @@ onEveryBuild('owners of columns: counted, and placed by owner', (lab) => {
       const [next, listed] = [startOf, listOf].map((of) => lab.output(Int32Array.from(all, of)));
       const ids = [...owned(own, own), ...lists.flat().map((j) => placed.indexOf(j))];
       const [places, out] = [lab.output(placed.length * 4), lab.output(ids.length * 4)];
-      lab.kernels.owners_place(words, partitions, own, at, next!, listed!, places, out);
+      const later = places + used[own]!.filter((j) => j < half * 32).length * 4;
+      lab.kernels.owners_place(0, half, words, partitions, own, at, next!, listed!, places, out);
+      lab.kernels.owners_place(half, words, words, partitions, own, at, next!, listed!, later, out);
       const wanted = Int32Array.from(used[own]!, (j) => placed.indexOf(j));
       same(lab.i32(places, placed.length), wanted, `${what}: places`);
       same(lab.i32(out, ids.length), Int32Array.from(ids), `${what}: ids`);
@@ -62,8 +67,21 @@ onEveryBuild('owners of columns: counted, and placed by owner', (lab) => {
 
 onEveryBuild('owners of columns: columns that all use are dealt out evenly', (lab) => {
   const [marks, taken] = [lab.input(new Int32Array(4 * 8).fill(-1)), lab.output(new Int32Array(4))];
-  lab.kernels.owners_count(8, 4, 2, marks, taken, lab.output(new Int32Array(4)));
+  lab.kernels.owners_count(0, 8, 8, 4, 2, marks, taken, lab.output(new Int32Array(4)));
   assert.equal([...lab.i32(taken, 4)], [64, 64, 64, 64]);
+});
+
+onEveryBuild('the columns of scattered rows are copied to one run', (lab) => {
+  const rows = [[3, 1, 4, 1, 5], [], [9], [2, 6, 5, 3, 5, 8, 9, 7]];
+  const entries = rows.map((row, i) => [lab.input(Int32Array.from(row)), 7, row.length, i]);
+  const directory = lab.output(Int32Array.from(entries.flat()));
+  assert.is(lab.kernels.directory_entries(rows.length, directory), 14);
+  const out = lab.output(14 * 4);
+  lab.kernels.directory_gather(rows.length, directory, out);
+  same(lab.i32(out, 14), Int32Array.from(rows.flat()), 'columns');
+  const moved = [0, 5, 5, 6].flatMap((start, i) => [out + start * 4, 7, rows[i]!.length, i]);
+  same(lab.i32(directory, 16), Int32Array.from(moved), 'directory');
+  lab.check('gathered');
 });
 
 test.run();

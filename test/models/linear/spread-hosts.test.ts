@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { createPrng } from '../../../src/base/prng.ts';
 import { withFolder } from '../../helpers/command.ts';
 import { some } from '../../helpers/long.ts';
 import { goOn, jobOf, takeAll, trainAt } from '../../helpers/resumed.ts';
@@ -42,6 +43,29 @@ for (const line of some(lines, 3)) {
     assert.is((await goOn(fine, { threads: [1] }, later.states[0]!)).modelHash, done.modelHash);
   });
 }
+
+test('spread vectors: the gap of a margin loss is a bound, and close enough to end after the ascent', () =>
+  withFolder(async (folder) => {
+    const { below } = createPrng(1);
+    const entries = () => Array.from({ length: 10 }, (_, j) => `${1 + j * 1700 + below(1700)}:0.3`);
+    const rows = Array.from(
+      { length: 6000 },
+      () => `${Number(below(4) === 0)} ${entries().join(' ')}`,
+    );
+    const data = join(folder, 'rows.svm');
+    writeFileSync(data, rows.join('\n'));
+    for (const line of [`svm ${data} --calibration-folds 0`, `svr ${data} --loss squared`]) {
+      const at = (more: string) => train(`${line} --lambda 0.01 --partitions 4 ${more}`, [1, 1]);
+      const { objective: best } = await at('--tolerance 1e-9');
+      const { objective, gap, passes } = await at('--tolerance 0.01');
+      const distance = 1 - best / objective;
+      assert.ok(
+        distance <= gap! && gap! < 2 * distance,
+        `${line}: gap ${gap}, distance ${distance}`,
+      );
+      assert.is(passes, 3, 'two passes of the ascent, and one evaluation');
+    }
+  }));
 
 test('logistic has the same bits on one host and on several by default, with any number of columns', async () => {
   for (const data of [sparse, broad]) {

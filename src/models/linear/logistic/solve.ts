@@ -2,6 +2,7 @@
 import { SystemError } from '../../../base/errors.ts';
 import { partitionsFor, soloWorld, type World } from '../../../base/world.ts';
 import type { Samples } from '../../../data/dataset.ts';
+import { align } from '../../../memory/address.ts';
 import type { Learnt } from '../../contract/learnt.ts';
 import { nothingToAudit, type Session, type TrainRequest } from '../../contract/model.ts';
 import type { PathPoint } from '../../contract/options.ts';
@@ -17,6 +18,7 @@ import {
   lanesOf,
   namesOf,
   narrowMax,
+  outBytes,
   results,
   spreadMin,
   widthOf,
@@ -123,6 +125,9 @@ export async function solveLosses(
   const { passes, wrong, solved, exhausted } = results.read(session, done);
   const { tolerance, scale, path, machines } = options;
   const values = Array.from({ length: solved }, (_, row) => facts.read(session, done, row));
+  const at = bufferOf(done, 'out');
+  // Spread vectors lie behind the weights. Later steps, which copy the weights, use their memory again.
+  if (isSpread) session.host.arena.release(align(at + outBytes({ data, options }), 16));
   const last = machines === undefined ? values.slice(-1) : values;
   const sum = (name: 'objective' | 'gap' | 'nonzeros') =>
     last.reduce((all, value) => all + value[name], 0);
@@ -139,7 +144,7 @@ export async function solveLosses(
     converged,
     passes,
     ...(stalled && { stalled: 'rounding' }),
-    at: bufferOf(done, 'out'),
+    at,
     nonzeros: sum('nonzeros'),
     wrong,
     values,

@@ -2,6 +2,7 @@
 //
 //   mark    a bitmap of the columns that a partition's rows use ──▶ all hosts
 //   share   each column gets an owner among the partitions that use it; column counts by owner ──▶ all hosts
+import type { Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import type { PushContext, Setup } from '../../../program/program.ts';
 import { call } from '../../call.ts';
@@ -41,27 +42,36 @@ export function spreadBuffers({ data, partitions }: Pick<Setup<unknown>, 'data' 
   };
 }
 
-/** Entries per kernel call: about a millisecond of work. */
-const chunkEntries = 1 << 19;
+/**
+ * Rows, entries and words of marks per kernel call: about a millisecond of work. V8 optimizes a kernel only between
+ * calls, so one long call would also stay slow.
+ */
+const chunks = { rows: 1 << 12, entries: 1 << 18, words: 1 << 13 } as const;
 
-/** Calls `use` for each run of entries that are contiguous in memory. */
-function eachRun(ctx: Push, { directory, count }: Rows, use: (at: number, count: number) => void) {
-  const { u32 } = ctx.arena;
-  let [at, size] = [0, 0];
-  const end = () => {
+/** Calls `use` for consecutive ranges of `count` things. */
+function inChunks(ctx: Push, count: number, most: number, use: (range: Range) => void): void {
+  for (let first = 0; first < count; first += most) {
     ctx.poll();
-    if (size > 0) use(at, size);
-  };
-  for (let row = 0; row < count; row++) {
-    const entry = directory / 4 + row * 4;
-    const from = u32[entry]!;
-    if (from !== at + size * 4 || size >= chunkEntries) {
-      end();
-      [at, size] = [from, 0];
-    }
-    size += u32[entry + 2]!;
+    use({ first, last: Math.min(count, first + most) });
   }
-  end();
+}
+
+/** Points the directory at a copy of the column indices, the piece `entries`. So the data is never modified. */
+function copyEntries(ctx: Push, partition: number, { directory, count }: Rows): void {
+  const { kernels } = ctx;
+  let out = ctx.pieces('entries').make(partition, kernels.directory_entries(count, directory) * 4);
+  inChunks(ctx, count, chunks.rows, ({ first, last }) => {
+    kernels.directory_gather(last - first, directory + first * 16, out);
+    out += kernels.directory_entries(last - first, directory + first * 16) * 4;
+  });
+}
+
+/** Calls `use` for runs of a partition's copied entries. */
+function eachRun(ctx: Push, partition: number, use: (count: number, at: number) => void): void {
+  const entries = ctx.pieces('entries');
+  inChunks(ctx, entries.bytes(partition) / 4, chunks.entries, ({ first, last }) =>
+    use(last - first, entries.at(partition) + first * 4),
+  );
 }
 
 const marksOf = (ctx: Push, partition: number): number =>
@@ -72,7 +82,8 @@ export function markColumns(ctx: Push, partition: number, rows: Rows): void {
   const bytes = wordsOf(ctx.data) * 4;
   const marks = marksOf(ctx, partition);
   ctx.arena.wipe(marks, bytes);
-  eachRun(ctx, rows, (at, count) => void ctx.kernels.occurring_mark(count, at, marks));
+  copyEntries(ctx, partition, rows);
+  eachRun(ctx, partition, (count, at) => void ctx.kernels.occurring_mark(count, at, marks));
   ctx.share(marksBuffer, partition * bytes, bytes);
 }
 
@@ -100,27 +111,6 @@ export function givenFrom(ctx: Counting, owner: number, of: number): number {
   return start;
 }
 
-/** Points the directory at a copy of the column indices, mapped to positions in `seen`. The data is not modified. */
-function renumber(
-  ctx: Push,
-  rows: Rows,
-  { marks, before, places, to }: Readonly<Record<'marks' | 'before' | 'places' | 'to', number>>,
-): void {
-  const { arena, kernels } = ctx;
-  let next = to;
-  eachRun(ctx, rows, (at, count) => {
-    arena.copy(next, at, count * 4);
-    kernels.occurring_number(count, next, marks, before);
-    kernels.i32_remap(count, places, next, next);
-    next += count * 4;
-  });
-  next = to;
-  for (let entry = rows.directory / 4; entry < rows.directory / 4 + rows.count * 4; entry += 4) {
-    arena.u32[entry] = next;
-    next += arena.u32[entry + 2]! * 4;
-  }
-}
-
 const total = (counts: Int32Array): number => counts.reduce((sum, count) => sum + count, 0);
 
 /**
@@ -129,7 +119,7 @@ const total = (counts: Int32Array): number => counts.reduce((sum, count) => sum 
  */
 type Scratch = Readonly<Record<'before' | 'places' | 'common' | 'next', Int32Array>>;
 
-function shareOne(ctx: Push, partition: number, rows: Rows, scratch: Scratch): void {
+function shareOne(ctx: Push, partition: number, scratch: Scratch): void {
   const { arena, kernels, partitions } = ctx;
   const [before, places] = [scratch.before.byteOffset, scratch.places.byteOffset];
   const { common, next } = scratch;
@@ -137,28 +127,31 @@ function shareOne(ctx: Push, partition: number, rows: Rows, scratch: Scratch): v
   const all = { words, partitions, partition, marks: ctx.buffer(marksBuffer) };
   const taken = ctx.buffer('counts') + partition * partitions * 4;
   arena.wipe(taken, partitions * 4);
-  call(ctx, 'owners_count', { ...all, taken, common: common.fill(0).byteOffset });
+  common.fill(0);
+  inChunks(ctx, words, chunks.words, (range) =>
+    call(ctx, 'owners_count', { ...range, ...all, taken, common: common.byteOffset }),
+  );
   ctx.share('counts', partition * partitions * 4, partitions * 4);
 
-  let entries = 0;
-  eachRun(ctx, rows, (_, count) => void (entries += count));
   const [own, shared] = [countOf(ctx, partition, partition), total(common)];
-  const ids = ctx.pieces('numbers').make(partition, (own + shared + entries) * 4);
+  const ids = ctx.pieces('numbers').make(partition, (own + shared) * 4);
   next.set(next.map((_, owner) => startOf(ctx, partition, owner)));
   common.set(common.map((_, p) => own + total(common.subarray(0, p))));
   const lists = { next: next.byteOffset, listed: common.byteOffset };
-  call(ctx, 'owners_place', { ...all, ...lists, places, ids });
   const marks = marksOf(ctx, partition);
   kernels.occurring_count(words, marks, before);
-  renumber(ctx, rows, { marks, before, places, to: ids + (own + shared) * 4 });
+  inChunks(ctx, words, chunks.words, (range) => {
+    const from = places + scratch.before[range.first]! * 4;
+    call(ctx, 'owners_place', { ...range, ...all, ...lists, places: from, ids });
+  });
+  eachRun(ctx, partition, (count, at) => {
+    kernels.occurring_number(count, at, marks, before);
+    kernels.i32_remap(count, places, at, at);
+  });
 }
 
 /** Assigns owners to the columns of the partitions `own`, and renumbers the entries. All hosts must have the marks. */
-export function shareColumns(
-  ctx: Push,
-  own: readonly number[],
-  rowsOf: (partition: number) => Rows,
-): void {
+export function shareColumns(ctx: Push, own: readonly number[]): void {
   const words = wordsOf(ctx.data);
   const before = ctx.array('i32', words);
   const counts = own.map((p) =>
@@ -166,5 +159,5 @@ export function shareColumns(
   );
   const places = ctx.array('i32', Math.max(0, ...counts));
   const [common, next] = [ctx.array('i32', ctx.partitions), ctx.array('i32', ctx.partitions)];
-  for (const p of own) shareOne(ctx, p, rowsOf(p), { before, places, common, next });
+  for (const p of own) shareOne(ctx, p, { before, places, common, next });
 }

@@ -4,6 +4,7 @@
 //   owned    all vectors, for the columns that belong to the partition
 //   seen     one vector, for all columns of the partition's rows, sorted by owner; the intercept is last
 //   summed   sums over the partition's rows, in the same order
+//   given    the sums of partitions on other hosts, for the own columns
 //
 // A vector has one number for each column, or `width` numbers where a model has several outputs.
 //
@@ -26,7 +27,7 @@ type Link = {
   readonly list: number;
   /**
    * Address of the columns in `seen` of partition `of`. If `of` is on another host, this is a byte offset into that
-   * piece, and `out` is the send buffer.
+   * piece, and they are sent from `out`. That is where the sums of `of` arrive, so these must be used before a `show`.
    */
   readonly seen: number;
   readonly out: number | undefined;
@@ -55,8 +56,6 @@ export type Columns = {
   readonly vectors: number;
   readonly seen: number;
   readonly summed: number;
-  /** Send buffer. */
-  readonly sent: number;
   readonly ids: number;
   readonly links: readonly Link[];
   readonly gifts: readonly Gift[];
@@ -69,7 +68,7 @@ export type Columns = {
  * another name: older states are then refused.
  */
 export const ownPieces = 'owned';
-const names = [ownPieces, 'numbers', 'seen', 'summed', 'given', 'sent', 'brought', 'chances'];
+const names = [ownPieces, 'numbers', 'entries', 'seen', 'summed', 'given', 'brought', 'chances'];
 export const spreadPieces = (partitions: number): Readonly<Record<string, number>> =>
   Object.fromEntries(names.map((name) => [name, partitions]));
 
@@ -130,7 +129,6 @@ export function openColumns(
     vectors: make(ownPieces, vectors * (own + 1)),
     seen: make('seen', all + 1),
     summed: make('summed', sums * (all + 1)),
-    sent: make('sent', given),
     links: [],
     gifts: [],
     arrival: { isNarrow: false },
@@ -139,7 +137,7 @@ export function openColumns(
 
 /** Links a partition to the other partitions' pieces. All pieces must be allocated. */
 export function linkColumns(ctx: Push, columns: Columns): Columns {
-  const { partition, width, own, all, ids, seen, summed, sent } = columns;
+  const { partition, width, own, all, ids, seen, summed } = columns;
   const { partitions } = ctx;
   const bytes = width * 8;
   const [seenOf, summedOf] = [ctx.pieces('seen'), ctx.pieces('summed')];
@@ -171,7 +169,7 @@ export function linkColumns(ctx: Push, columns: Columns): Columns {
         count,
         list,
         seen: isHere ? seenOf.at(of) + first : first,
-        out: isHere ? undefined : sent + before,
+        out: isHere ? undefined : given + before,
         sums: isHere ? summedOf.at(of) + first : given + before,
         every:
           (isHere ? startOf(ctx, of, partitions) + 1 : givenFrom(ctx, partition, partitions)) *

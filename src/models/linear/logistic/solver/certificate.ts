@@ -11,7 +11,7 @@
 // ‖G + l2 W‖²/2 l2 + ε·b. Here b are the intercepts, and ε = Σ c_i (α_i − e_y) are per-class sums, which are 0 at the
 // optimal b. Any remaining ε is bounded using the largest intercepts that the optimum can have.
 import type { Step } from '../../shared/steps.ts';
-import { cell, shapeOf, type Phases } from './layout.ts';
+import { cell, isMargin, shapeOf, type Phases } from './layout.ts';
 import { evaluate, goOn, valueAt } from './point.ts';
 import { largestCell, sumCell } from '../../shared/sums.ts';
 import { penalties, type Found, type Solver } from './state.ts';
@@ -53,8 +53,11 @@ function balanced({ ctx, v }: Solver): Balanced {
 function entropyOf({ ctx }: Solver, { factor, isSecond }: Balanced): number {
   const all = sumCell(ctx, cell.entropy);
   if (ctx.options.loss === undefined) return factor * all;
-  const below = sumCell(ctx, cell.entropyBelow);
-  return all - (1 - factor) * (isSecond ? below : all - below);
+  const scaled = (whole: number, below: number) =>
+    isSecond ? sumCell(ctx, below) : sumCell(ctx, whole) - sumCell(ctx, below);
+  // H of a squared margin loss is a parabola: H(s a) = s H(a) + s (1 − s) loss.
+  const bulge = isMargin(ctx.options.loss) ? factor * scaled(cell.loss, cell.lossBelow) : 0;
+  return all - (1 - factor) * (scaled(cell.entropy, cell.entropyBelow) - bulge);
 }
 
 const spanOf = (values: ArrayLike<number>): number =>
@@ -93,7 +96,7 @@ function* dualAt(solver: Solver): Phases<number> {
   const { ctx } = solver;
   const { l1, l2 } = penalties(solver);
   if (ctx.options.classes !== undefined) {
-    return (yield* valueAt(solver)) - (yield* distanceOf(solver));
+    return valueAt(solver) - (yield* distanceOf(solver));
   }
   const own = balanced(solver);
   const { steps, vector } = own;
@@ -108,7 +111,7 @@ function* dualAt(solver: Solver): Phases<number> {
 
 /** The objective at w and its duality gap, both times n. */
 export function* gapAt(solver: Solver): Phases<{ readonly value: number; readonly gap: number }> {
-  const value = yield* valueAt(solver);
+  const value = valueAt(solver);
   return { value, gap: Math.max(0, value - (yield* dualAt(solver))) };
 }
 
@@ -120,9 +123,8 @@ export function* round(solver: Solver): Phases<Found> {
   // dual by the square of its scale.
   const dual = yield* dualAt(solver);
   if (ctx.options.classes !== undefined) {
-    yield* over(ctx, ['weights_round', 'all', 'w', 'w']);
-    yield* evaluate(solver);
-    const value = yield* valueAt(solver);
+    yield* evaluate(solver, ['weights_round', 'all', 'w', 'w']);
+    const value = valueAt(solver);
     return {
       lambda: state.lambdas[0]!,
       objective: value / n,
@@ -137,7 +139,7 @@ export function* round(solver: Solver): Phases<Found> {
     ['f64_sum_abs', 'all', 'direction'],
   );
   if (moved > 0) yield* goOn(solver);
-  const value = yield* valueAt(solver);
+  const value = valueAt(solver);
   const [nonzeros = 0] = yield* over(ctx, ['lasso_support', 'columns', 'w', 'search']);
   return {
     lambda: state.lambdas[state.found.length]!,

@@ -99,7 +99,7 @@ export type Phase =
     }
   | { readonly kind: 'steps'; readonly steps: readonly Step[] }
   | ({ readonly kind: 'begin' | 'take' } & OfMachine)
-  | ({ readonly kind: 'bring'; readonly partition: number } & OfMachine)
+  | ({ readonly kind: 'bring'; readonly partitions: readonly number[] } & OfMachine)
   | ({ readonly kind: 'evaluate' } & Costs & OfMachine)
   | { readonly kind: 'gram'; readonly k: number; readonly spacing: number }
   | ({ readonly kind: 'pick' } & Reach)
@@ -134,6 +134,8 @@ export const cell = {
   norms: 7,
   met: 8,
   metLoss: 9,
+  /** Non-logistic losses only: the part of `loss` from rows with negative slopes. */
+  lossBelow: 10,
 } as const;
 
 /**

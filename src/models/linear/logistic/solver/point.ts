@@ -8,54 +8,56 @@ import { sumCell } from '../../shared/sums.ts';
 import { machineOf, penalties, type Solver } from './state.ts';
 import { over, summed } from './vectors.ts';
 
-/** Loss, gradient and curvature at w, into the workers' memory and v.g. */
-function* measure(solver: Solver): Phases<void> {
-  const { ctx, c0, c1 } = solver;
+/** After the steps `before`: loss, gradient and curvature at w, into the workers' memory and v.g, and the norms of w. */
+function* measure(solver: Solver, ...before: readonly Step[]): Phases<void> {
+  const { ctx, c0, c1, norms } = solver;
+  const { alpha } = ctx.options;
   const count = gradients(ctx.options);
   const steps: Step[] = [];
   if (count === 2) steps.push(['f64_axpy', 'all', 1, 'positive', 'g']);
   if (!ctx.options.intercept) steps.push(['put', 'g', 0]);
-  yield* over(ctx, ['show', 'w']);
+  if (alpha > 0) steps.push(['f64_sum_abs', 'columns', 'w']);
+  if (alpha < 1) steps.push(['f64_dot', 'columns', 'w', 'w']);
+  yield* over(ctx, ...before, ['show', 'w']);
   const machine = machineOf(solver);
-  yield* summed(ctx, { kind: 'evaluate', c0, c1, machine }, { count, vector: 'g' }, ...steps);
+  const phase = { kind: 'evaluate', c0, c1, machine } as const;
+  const found = yield* summed(ctx, phase, { count, vector: 'g' }, ...steps);
+  norms.sizes = alpha > 0 ? found[0]! : 0;
+  norms.squares = alpha < 1 ? found.at(-1)! : 0;
 }
 
 /** Recomputes the per-row state from the saved weights, when a new process resumes the run. */
 export function* comeBack(solver: Solver): Phases<void> {
   if (solver.ctx.options.classes !== undefined) return yield* measure(solver);
-  yield* over(solver.ctx, ['copy', 'w', 'start'], ['copy', 'before', 'w']);
-  yield* measure(solver);
-  yield* over(solver.ctx, ['copy', 'start', 'w']);
-  yield* measure(solver);
+  yield* measure(solver, ['copy', 'w', 'start'], ['copy', 'before', 'w']);
+  yield* measure(solver, ['copy', 'start', 'w']);
 }
 
-/** Evaluates all rows at w, which counts as one pass. v.before holds the weights of the previous evaluation. */
-export function* evaluate(solver: Solver): Phases<void> {
-  yield* measure(solver);
+/**
+ * Carries out `steps`, and evaluates all rows at w, which counts as one pass. v.before holds the weights of the previous
+ * evaluation.
+ */
+export function* evaluate(solver: Solver, ...steps: readonly Step[]): Phases<void> {
+  yield* measure(solver, ...steps);
   solver.state.passes += 1;
 }
 
-/** w ← v.start + t·v.direction */
-function* goTo(solver: Solver, t: number): Phases<void> {
+/** w ← v.start + t·v.direction, after the steps `before`. */
+function goTo(solver: Solver, t: number, ...before: readonly Step[]): Phases<void> {
   const { ctx } = solver;
   const keep: readonly Step[] = ctx.options.classes === undefined ? [['copy', 'w', 'before']] : [];
-  yield* over(ctx, ...keep, ['copy', 'start', 'w'], ['f64_axpy', 'all', t, 'direction', 'w']);
-  yield* evaluate(solver);
+  const move: Step = ['f64_axpy', 'all', t, 'direction', 'w'];
+  return evaluate(solver, ...before, ...keep, ['copy', 'start', 'w'], move);
 }
 
 /** Takes a full step along v.direction. */
-export function* goOn(solver: Solver): Phases<void> {
-  yield* over(solver.ctx, ['copy', 'w', 'start']);
-  yield* goTo(solver, 1);
-}
+export const goOn = (solver: Solver): Phases<void> => goTo(solver, 1, ['copy', 'w', 'start']);
 
-/** n F(w) */
-export function* valueAt(solver: Solver): Phases<number> {
-  const { ctx } = solver;
+/** n F(w), where the rows were last evaluated. */
+export function valueAt(solver: Solver): number {
+  const { ctx, norms } = solver;
   const { l1, l2 } = penalties(solver);
-  const [sizes = 0] = l1 > 0 ? yield* over(ctx, ['f64_sum_abs', 'columns', 'w']) : [];
-  const [squares = 0] = l2 > 0 ? yield* over(ctx, ['f64_dot', 'columns', 'w', 'w']) : [];
-  return sumCell(ctx, cell.loss) + l1 * sizes + (l2 / 2) * squares;
+  return sumCell(ctx, cell.loss) + l1 * norms.sizes + (l2 / 2) * norms.squares;
 }
 
 const decrease = 0.01;
@@ -67,11 +69,11 @@ const halvingsMax = 40;
  */
 export function* search(solver: Solver, slope: number): Phases<boolean> {
   const { state } = solver;
-  const from = yield* valueAt(solver);
+  const from = valueAt(solver);
   yield* goOn(solver);
   let t = 1;
   for (let halvings = 0; halvings < halvingsMax; halvings++) {
-    const value = yield* valueAt(solver);
+    const value = valueAt(solver);
     if (value <= from + decrease * t * slope + 1e-14 * Math.abs(from)) {
       state.fall = (from - value) / value;
       return true;

@@ -37,6 +37,7 @@ import {
   cell,
   everyPartition,
   facts,
+  isMargin,
   isSpread,
   logisticBuffers,
   namesOf,
@@ -261,7 +262,9 @@ function* pass(solver: Solver, direct: Directions): Phases<boolean> {
   if (state.ascent !== undefined) {
     if (yield* ascend(solver, state.ascent)) return false;
     state.ascent = undefined;
-    yield* evaluate(solver);
+    // An ascent often solves a margin loss. Weights that are rounded already need no second evaluation then.
+    const steps: Step[] = isMargin(ctx.options.loss) ? [['weights_round', 'all', 'w', 'w']] : [];
+    yield* evaluate(solver, ...steps);
     if (ctx.options.classes !== undefined) yield* settleClasses(solver);
     return false;
   }
@@ -337,7 +340,7 @@ function* steps(ctx: Scheduler): Phases<void> {
   const hasDuals = ({ ascent }: State) => ascent !== undefined && !isSoftmax(ctx);
   yield* open(ctx);
   const logs = yield* weighClasses(ctx);
-  const own = { ctx, v: vectorsOf(ctx), ...costsOf(ctx), logs };
+  const own = { ctx, v: vectorsOf(ctx), ...costsOf(ctx), logs, norms: { sizes: 0, squares: 0 } };
   const direct = openDirections(ctx);
   let isHere = false;
   const state = yield* walkPasses<LogisticOptions, Work, Answer, State>(ctx, {

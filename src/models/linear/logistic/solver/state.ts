@@ -47,6 +47,8 @@ export type Solver = Costs & {
   readonly v: Vectors;
   /** Logarithms of the weights of a softmax's classes. */
   readonly logs: readonly number[];
+  /** ‖w‖₁ and ‖w‖² where the rows were last evaluated; 0 for a norm without a penalty. */
+  readonly norms: { sizes: number; squares: number };
   readonly state: State;
 };
 

@@ -1,5 +1,5 @@
 // Converts between a model's f32 weights and the solver's w. Spread vectors are never gathered: each partition reads
-// its own columns from the first (warm-start) model, and the partitions write their columns to the result in turn.
+// its own columns from the first (warm-start) model, and some partitions at a time write theirs to the result.
 //
 //   first model, on every host ── take ──▶ own w ── bring ──▶ `out`, on the scheduler's host
 import { partOf } from '../../../../base/ranges.ts';
@@ -87,6 +87,9 @@ function setOut(
 const isFar = ({ partitions, workers, hosts }: Either, partition: number): boolean =>
   hosts.length > 1 && partOf(partitions, workers, partition) >= hosts[0]!.last;
 
+/** About this many bytes of weights are on their way to the scheduler's host in one clock. */
+const broughtBytes = 16 << 20;
+
 /** Writes the current machine's weights to the buffer `out`, where the model reads them. */
 export function* writeWeights(solver: Solver): Phases<void> {
   const { ctx, v } = solver;
@@ -98,14 +101,19 @@ export function* writeWeights(solver: Solver): Phases<void> {
   if (!isSpread(ctx)) return;
   const counts = Array.from({ length: ctx.partitions }, (_, p) => countOf(ctx, p, p));
   const bytesOf = (count: number) => count * (1 + width) * 4;
+  const room = bytesOf(Math.max(1, ...counts));
+  const atOnce = Math.ceil(broughtBytes / room);
   const brought = ctx.pieces('brought');
-  for (const [partition, count] of counts.entries()) {
-    const room = bytesOf(Math.max(...counts));
-    const ids = isFar(ctx, partition) ? brought.make(partition, bytesOf(count), room) : undefined;
-    yield* everyPartition(ctx, { kind: 'bring', partition, machine });
-    if (ids === undefined) continue;
-    setOut(ctx, { count, ids, values: ids + count * 4, machine });
-    brought.drop(partition);
+  for (const left = [...counts.keys()]; left.length > 0;) {
+    const partitions = left.splice(0, atOnce);
+    const far = partitions.filter((p) => isFar(ctx, p));
+    for (const p of far) brought.make(p, bytesOf(counts[p]!), room);
+    yield* everyPartition(ctx, { kind: 'bring', partitions, machine });
+    for (const p of far) {
+      const [count, ids] = [counts[p]!, brought.at(p)];
+      setOut(ctx, { count, ids, values: ids + count * 4, machine });
+      brought.drop(p);
+    }
   }
 }
 

@@ -175,7 +175,7 @@ function take(ctx: Push, p: number, of: OfMachine): void {
 }
 
 function bring(ctx: Push, p: number, of: Of<'bring'>): void {
-  if (p === of.partition) bringOwn(ctx, ctx.state.columns.get(p)!, of);
+  if (of.partitions.includes(p)) bringOwn(ctx, ctx.state.columns.get(p)!, of);
 }
 
 /** Brings the duals to the scheduler. */
@@ -299,7 +299,7 @@ function evaluate(ctx: Push, p: number, { c0, c1, machine }: Of<'evaluate'>): vo
   const { vector: w, parts: g, bytes } = openSums(ctx, p, all);
   const line = lineOf(ctx, p);
   arena.f64.fill(0, line / 8, line / 8 + cell.curvature + 1);
-  if (options.loss !== undefined) arena.f64[line / 8 + cell.entropyBelow] = 0;
+  for (const index of [cell.entropyBelow, cell.lossBelow]) arena.f64[line / 8 + index] = 0;
   const places = { w, g, apart: (all - 1) * bytes, sums: line, work: state.work };
   slices(ctx, p, ({ row, head: [storage, count, directory, d, scale], z, h }) => {
     const rows = { ...places, storage, count, directory, d, scale, c0, c1, z, h };
@@ -554,7 +554,7 @@ export function pushLogistic(ctx: Push, work: Work): Answer {
   if (work.kind === 'cycles') return [[turnCycles(ctx, work)]];
   const own = Array.from({ length: work.last - work.first }, (_, i) => work.first + i);
   if (work.kind === 'share') {
-    shareColumns(ctx, own, (p) => rowsOf(ctx, p));
+    shareColumns(ctx, own);
     return [];
   }
   if (work.kind === 'make') {
