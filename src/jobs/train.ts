@@ -22,6 +22,9 @@ import { conclude, type Learnt, type Loaded } from './train-result.ts';
 import { countLearnt, judgeUnseen, thresholdFacts } from './unseen.ts';
 import { requestOf, type Asked, wishFor, withLoaded } from './load.ts';
 
+/** Interval at which the event loop's lag is sampled. Each sample wakes the thread, and may push a worker aside. */
+const lagTickMs = 25;
+
 /** The number of passes done, and who stopped the training if it ended early. */
 function endOf(outcome: TrainOutcome, host: JobHost, reported: number) {
   const by = host.endedBy;
@@ -89,7 +92,7 @@ async function learn(loaded: Loaded, asked: TrainJob, keeping: Checkpoint['keepi
   const judgedHere = world.size === 1 && hasReport(model, job.options, data);
   const files = judgedHere ? test : undefined;
   const learntFrom = countLearnt(session, data, files);
-  const lag = monitorEventLoopDelay({ resolution: 5 });
+  const lag = monitorEventLoopDelay({ resolution: lagTickMs });
   lag.enable();
   const beganMs = performance.now();
   const learnt = await trainFinite(model.options, job.options, () =>
@@ -120,7 +123,7 @@ async function learn(loaded: Loaded, asked: TrainJob, keeping: Checkpoint['keepi
   if (operatingPoint === point.operatingPoint) tellOfCosts(session, wish, point);
   const metrics = { ...trained.metrics, ...loaded.chosen?.metrics };
   const outcome = withUnseen({ ...trained, metrics }, unseen);
-  const lagMs = Math.max(0, lag.percentile(99) / 1e6 - 5);
+  const lagMs = Math.max(0, lag.percentile(99) / 1e6 - lagTickMs);
   return { session, saving, outcome, end, unseen, trainedMs, lagMs } satisfies Learnt;
 }
 
