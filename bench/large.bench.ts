@@ -168,21 +168,31 @@ function measureShares(): void {
 const cellsOf = ({ done, bytes, seconds }: Used) =>
   done === undefined ? ['refused', ''] : [megabytes(bytes), digits(seconds)];
 
+/** Requests to a service: its first ones, and as many more as let V8's heap reach its size. */
+const requests = [1000, parameter('requests', 1000, 100_000)];
+
 /** A process that recommends with the saved model of so many users. */
-function serviceOf(users: number): string[] {
-  const { output, failed } = run(process.execPath, [built('recommender.js'), model, `${users}`]);
+function serviceOf(users: number): string[][] {
+  const line = [built('recommender.js'), model, ...[users, ...requests].map(String)];
+  const { output, failed } = run(process.execPath, line);
   if (failed) throw new Error(output);
-  const { bytes, ms } = JSON.parse(output) as { readonly bytes: number; readonly ms: number };
   const saved = readdirSync(model).reduce((sum, file) => sum + statSync(join(model, file)).size, 0);
-  return [megabytes([saved]), megabytes([bytes]), digits(ms)];
+  return requests.map((asked, i) => {
+    const { bytes, ms } = JSON.parse(output.split('\n')[i]!) as Record<'bytes' | 'ms', number>;
+    const which = `${i === 0 ? 'first' : 'next'} ${count(asked)}`;
+    return [megabytes([saved]), which, megabytes([bytes]), digits(ms)];
+  });
 }
 
 /** Measures the saved model, and beside it a tiny one, which shows what Node and the library take by themselves. */
 function measureService(users: number): void {
   const large = serviceOf(users);
   trainOn(1, largest['mf']!.args(tiny), folder);
-  const header = ['MB of the model', 'MB of the process', 'ms for a user, median'];
-  table('A service with the largest mf, and with a tiny one', header, [large, serviceOf(tiny)]);
+  const header = ['MB of the model', 'requests', 'MB of the process', 'ms for a user, median'];
+  table('A service with the largest mf, and with a tiny one', header, [
+    ...large,
+    ...serviceOf(tiny),
+  ]);
 }
 
 function measureLargest(): void {

@@ -1,6 +1,7 @@
 // A trained model outside any host: plain data, which is copied into a host for predictions and into a folder to
 // save it. The command line reads and writes the same folders.
 import { SystemError } from '../base/errors.ts';
+import type { Range } from '../base/ranges.ts';
 import { sizeOf, type TensorValues } from '../data/tensors.ts';
 import { openModel } from '../jobs/saved-model.ts';
 import type { AnyModel } from '../models/registry.ts';
@@ -111,31 +112,47 @@ export function putIn(host: JobHost, { model, facts, tensors }: Contents): Train
   return { model, facts, tensors: placed };
 }
 
+/** A tensor of `lendTo`. A class, since V8 would keep an object literal with a getter until a full collection. */
+class LentTensor implements Tensor {
+  readonly name: string;
+  readonly shape: Tensor['shape'];
+  readonly type: NonNullable<Tensor['type']>;
+  readonly #host: JobHost;
+  readonly #values: TensorValues;
+  #whole: number | undefined;
+  #room = { at: 0, length: 0 };
+
+  constructor(host: JobHost, { name, shape, type = 'F32', values }: Contents['tensors'][number]) {
+    this.name = name;
+    this.shape = shape;
+    this.type = type;
+    this.#host = host;
+    this.#values = values;
+  }
+
+  get at(): number {
+    return (this.#whole ??= place(this.#host, this.#values, this.type));
+  }
+
+  readonly lay = ({ first, last }: Range) => {
+    const width = this.#values.length / sizeOf(this).rows;
+    const some = this.#values.subarray(first * width, last * width);
+    if (some.length > this.#room.length) {
+      this.#room = { at: place(this.#host, some, this.type), length: some.length };
+    } else viewOf(this.#host.arena, this.#room.at, some.length, this.type).set(some);
+    return this.#room;
+  };
+}
+
 /**
  * A lazy `putIn`, for calls that need few rows of a large model. `tensor.lay(range)` copies only the rows in the range.
  * The first read of `tensor.at` copies the whole tensor. The caller must not release arena memory while it uses the
  * model.
  */
 export function lendTo(host: JobHost, { model, facts, tensors }: Contents): TrainedModel {
-  const lent = tensors.map(({ values, ...tensor }): Tensor => {
-    if (tensor.files) return { ...tensor, at: 0 };
-    const width = values.length / sizeOf(tensor).rows;
-    let whole: number | undefined;
-    let room = { at: 0, length: 0 };
-    return {
-      ...tensor,
-      get at() {
-        return (whole ??= place(host, values, tensor.type));
-      },
-      lay({ first, last }) {
-        const some = values.subarray(first * width, last * width);
-        if (some.length > room.length) {
-          room = { at: place(host, some, tensor.type), length: some.length };
-        } else viewOf(host.arena, room.at, some.length, tensor.type).set(some);
-        return room;
-      },
-    };
-  });
+  const lent = tensors.map((tensor): Tensor =>
+    tensor.files ? { at: 0, ...tensor } : new LentTensor(host, tensor),
+  );
   return { model, facts, tensors: lent };
 }
 

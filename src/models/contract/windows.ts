@@ -95,7 +95,7 @@ export async function* collected(crew: Crew, tensor: Tensor): AsyncGenerator<Uin
 export function* runsOf(tensor: Tensor): Generator<Range & { readonly at: number }> {
   const { lay } = tensor;
   if (lay === undefined) yield { first: 0, last: sizeOf(tensor).rows, at: tensor.at };
-  else for (const rows of windowsOf(tensor)) yield { ...rows, at: lay(rows).at };
+  else for (const rows of windowsOf(tensor)) yield { at: lay(rows).at, ...rows };
 }
 
 /** A copy of a tensor that is on this host. */

@@ -86,7 +86,8 @@ export type Factors = Pick<Facts, 'users' | 'items' | 'rank' | 'bias'> & {
 
 /** Factors that predict ratings. */
 export function ratingFactors(trained: TrainedModel): Factors {
-  return { ...factsOf(trained), tensors: { user: 'users', item: 'items' } };
+  const { users, items, rank, bias } = factsOf(trained);
+  return { users, items, rank, bias, tensors: { user: 'users', item: 'items' } };
 }
 
 /** Factors that rank items. */
@@ -94,7 +95,7 @@ export function rankingFactors(trained: TrainedModel): Factors {
   const { rank } = factsOf(trained).choices ?? {};
   if (rank === undefined) return ratingFactors(trained);
   const tensors = { user: 'userChoices', item: 'itemChoices' };
-  return { ...factsOf(trained), rank, bias: false, tensors };
+  return { ...ratingFactors(trained), rank, bias: false, tensors };
 }
 
 /** Bytes of a packed row. */
@@ -105,7 +106,7 @@ export const rowBytesOf = ({ rank, bias }: Pick<Factors, 'rank' | 'bias'>) =>
 function* someOf(arena: Arena, tensor: Tensor, only: readonly number[]): ReturnType<typeof runsOf> {
   const { rowBytes } = sizeOf(tensor);
   const { files, lay } = tensor;
-  const filed = files && { ...openRows({ ...tensor, files }), at: arena.allocate(rowBytes + 16) };
+  const filed = files && { at: arena.allocate(rowBytes + 16), ...openRows({ ...tensor, files }) };
   for (const [place, row] of only.entries()) {
     if (row < 0) continue;
     if (filed) arena.u8.set(filed.readRow(row), filed.at);

@@ -36,7 +36,7 @@ export function predictRatings(
   to: Readonly<Record<'out' | 'sums', number>>,
 ): void {
   const rows = { userRow, itemRow, count, user, item, value };
-  call(ctx, 'mf_predict', { ...scorer, ...rows, ...to, bias: bias ? 1 : 0, scale });
+  call(ctx, 'mf_predict', { bias: bias ? 1 : 0, scale, ...scorer, ...rows, ...to });
 }
 
 /** `kept`: predictions are stored, 4 bytes each; otherwise there are only the sums. */

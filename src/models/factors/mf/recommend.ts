@@ -304,7 +304,9 @@ async function searchAll(session: Session, trained: TrainedModel, asked: Asked, 
   }
   if (users.length !== 1) return lists;
   // A single user, the usual request in a service, is handled in this thread: that is faster than starting a run.
-  const one = { ...lists, scratch: arena.allocate(scratchBytes(asked)), k: 0 };
+  // On this path no literal adds fields after a leading spread: Node 20 would make hidden classes anew for each
+  // request, which stay in memory until a full collection.
+  const one = { scratch: arena.allocate(scratchBytes(asked)), k: 0, ...lists };
   if (guests.newcomers.length > 0) {
     const options = { ...asked, ...packBoth(session, trained, guests) };
     search(host, options, one);
@@ -312,12 +314,12 @@ async function searchAll(session: Session, trained: TrainedModel, asked: Asked, 
     return lists;
   }
   const ranking = packed(session, trained, rankingFactors(trained), { users: guests.known });
-  search(host, { ...asked, ranking }, one);
+  search(host, { ranking, ...asked }, one);
   // Only the items of the list need the factors that predict ratings.
   const items = [...arena.i32.subarray(found / 4, found / 4 + arena.i32[lists.counts / 4]!)];
   const ratings = packed(session, trained, ratingFactors(trained), { users: guests.known, items });
   const item = placeIntegers(arena, upTo(items.length));
-  rate(host, { ...asked, ranking, ratings }, { ...one, item });
+  rate(host, { ranking, ratings, ...asked }, { item, ...one });
   return lists;
 }
 
