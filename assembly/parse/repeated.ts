@@ -10,6 +10,8 @@
 const LINE: usize = 20;
 const SUM: i32 = 0;
 const LATEST: i32 = 2;
+/** In `first`: the only entry of its pair. */
+const ALONE: u32 = u32.MAX_VALUE;
 
 /** True if the user at this address is in [from, to). */
 @inline
@@ -31,7 +33,7 @@ function next(cursors: usize, user: usize): usize {
 //   pairs_count of each block   pairs_starts   pairs_place of each block   pairs_mark of each range of users
 //
 // cursors: (users + 1) × i32, 0 at first; pairs_starts replaces them by the users' first entries.
-// first: an i32 per entry, the index of the first entry with the same user and item.
+// first: an i32 per entry, the index of the first entry with the same user and item, or ALONE.
 
 export function pairs_count(block: usize, cursors: usize): void {
   const user: usize = load<u32>(block, 4), size = <usize>load<u32>(block) << 2;
@@ -76,9 +78,10 @@ export function pairs_mark(
       // A mark above `start` means that this user has already rated the item. Earlier users left smaller marks.
       if (before > start) {
         store<u32>(place, before - 1);
+        store<u32>(first + (<usize>(before - 1 - base) << 2), before - 1);
         repeated++;
       } else {
-        store<u32>(place, entry);
+        store<u32>(place, ALONE);
         store<u32>(mark, entry + 1);
       }
     }
@@ -89,20 +92,9 @@ export function pairs_mark(
 // Step 2: compute one rating per pair. `how` is 0 for the sum, 1 for the mean, or 2 for the latest (the last one if
 // times are equal). Again, a call handles one block:
 //
-//   pairs_begin   pairs_add of each block   pairs_turn   pairs_keep of each block   pairs_facts of each block
+//   pairs_turn   pairs_add of each block   pairs_turn   pairs_keep of each block   pairs_facts of each block
 //
-// sums and others: entries × f64.
-
-export function pairs_begin(
-  from: i32, to: i32, base: u32, how: i32, cursors: usize, sums: usize, others: usize,
-): void {
-  const entries = <usize>(load<u32>(cursors + (<usize>(to - 1) << 2)) - base);
-  memory.fill(sums, 0, entries << 3);
-  if (how != SUM) {
-    for (let e: usize = 0; e < entries; e++) store<f64>(others + (e << 3), how == LATEST ? -Infinity : 0);
-  }
-  pairs_turn(from, to, base, cursors);
-}
+// sums and others: entries × f64. Only the cells of repeated pairs are touched.
 
 export function pairs_add(
   block: usize, from: i32, to: i32, base: u32, how: i32,
@@ -112,8 +104,13 @@ export function pairs_add(
   const time: usize = load<u32>(block, 16), size = <usize>load<u32>(block) << 2;
   for (let k: usize = 0; k < size; k += 4) {
     if (!isOf(user + k, from, to)) continue;
-    const entry = next(cursors, user + k) - base;
-    const group = <usize>(load<u32>(first + (entry << 2)) - base) << 3;
+    const entry = next(cursors, user + k), leader = load<u32>(first + ((entry - base) << 2));
+    if (leader == ALONE) continue;
+    const group = <usize>(leader - base) << 3;
+    if (leader == <u32>entry) {
+      store<f64>(sums + group, 0);
+      if (how != SUM) store<f64>(others + group, how == LATEST ? -Infinity : 0);
+    }
     const x = <f64>load<f32>(value + k);
     if (how != LATEST) {
       store<f64>(sums + group, load<f64>(sums + group) + x);
@@ -151,10 +148,11 @@ export function pairs_keep(
     let x = load<f32>(value + k);
     if (isOf(user + k, from, to)) {
       const entry = next(cursors, user + k);
-      const at = entry - base;
-      if (load<u32>(first + (at << 2)) != <u32>entry) continue;
-      const sum = load<f64>(sums + (at << 3));
-      x = <f32>(how == SUM || how == LATEST ? sum : sum / load<f64>(others + (at << 3)));
+      const at = entry - base, leader = load<u32>(first + (at << 2));
+      if (leader == <u32>entry) {
+        const sum = load<f64>(sums + (at << 3));
+        x = <f32>(how == SUM || how == LATEST ? sum : sum / load<f64>(others + (at << 3)));
+      } else if (leader != ALONE) continue;
       if (x < least) continue;
     }
     store<u32>(user + kept, load<u32>(user + k));

@@ -133,7 +133,7 @@ export function mergePairs(
     others ||= way === 'sum' ? 0 : arena.allocate(most * 8);
     const how = ways.indexOf(way);
     const own = { block: line, from, to, base, how, cursors, first, sums, others };
-    kernels.pairs_begin(from, to, base, how, cursors, sums, others);
+    kernels.pairs_turn(from, to, base, cursors);
     each(['user', 'value', ...timed], () => call({ kernels }, 'pairs_add', own));
     kernels.pairs_turn(from, to, base, cursors);
     const least = hasReturns ? leastCount : -Infinity;

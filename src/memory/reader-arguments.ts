@@ -7,7 +7,6 @@ export const readerArguments = {
   pairs_starts: ['users', 'cursors'],
   pairs_place: ['block', 'from', 'to', 'base', 'cursors', 'first'],
   pairs_mark: ['from', 'to', 'base', 'cursors', 'marks', 'first'],
-  pairs_begin: ['from', 'to', 'base', 'how', 'cursors', 'sums', 'others'],
   pairs_add: ['block', 'from', 'to', 'base', 'how', 'cursors', 'first', 'sums', 'others'],
   pairs_turn: ['from', 'to', 'base', 'cursors'],
   pairs_keep: ['block', 'from', 'to', 'base', 'how', 'cursors', 'first', 'sums', 'others', 'least'],

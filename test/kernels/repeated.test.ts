@@ -65,7 +65,7 @@ function merge(lab: Lab, blocks: readonly (readonly Entry[])[], { users, items, 
     const middle = (run[0] + run[1]) >> 1;
     repeated += kernels.pairs_mark(run[0], middle, run[2], cursors!, marks!, first!);
     repeated += kernels.pairs_mark(middle, run[1], run[2], cursors!, marks!, first!);
-    kernels.pairs_begin(...run, how, cursors!, sums!, others!);
+    kernels.pairs_turn(...run, cursors!);
     for (const line of lines) kernels.pairs_add(line, ...run, how, ...own);
     kernels.pairs_turn(...run, cursors!);
     for (const line of lines) kernels.pairs_keep(line, ...run, how, ...own, -Infinity);
