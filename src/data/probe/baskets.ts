@@ -78,6 +78,7 @@ function lineBaskets(lines: readonly HeadLine[], delimiter: string): Baskets | u
 /** The separator between the items of a column's cells; undefined if each cell is one item. */
 function betweenOf(cells: readonly string[]): string | undefined {
   return betweenItems.find((between) => {
+    if (cells.length > 0 && !cells.some((cell) => cell.includes(between))) return false;
     const distinct = [...new Set(cells)].map((cell) => choicesIn(cell, between));
     const parts = distinct.flat();
     const seen = countsOf(parts);
