@@ -85,8 +85,9 @@ export function copyOf(value: unknown): unknown {
   // MessagePack has no −0.
   if (typeof value === 'number') return value + 0;
   if (typeof value === 'string' || typeof value === 'boolean') return value;
+  if (value === undefined || value === null) return null;
   if (Array.isArray(value)) return Array.from(value, copyOf);
-  if (typeof value !== 'object' || value === null || value.constructor !== Object) {
+  if (typeof value !== 'object' || value.constructor !== Object) {
     return valueDecoder().decode(valueEncoder().encode(value));
   }
   const own: Record<string, unknown> = {};
