@@ -1,8 +1,8 @@
 // Copies bytes to or from shared memory at the speed of memcpy. `set` copies shared bytes a word at a time, and a byte
 // at a time unless both sides begin at the same place within a word: 7 and 1.3 GB/s where `fill` reaches 10.
 
-/** Shorter runs are not worth the views. */
-const shortBytes = 16 * 1024;
+/** Shorter runs are not worth the views. Deno's `fill` is a loop over bytes in JavaScript. */
+const shortBytes = 'Deno' in globalThis ? Infinity : 16 * 1024;
 
 /** Copies `from` into `to` at byte `at`. They must not overlap. */
 export function copyBytes(from: Uint8Array, to: Uint8Array, at: number): void {
