@@ -123,7 +123,7 @@ function* filedRuns(arena: Arena, tensor: FiledTensor): ReturnType<typeof runsOf
     const bytes = readRows(rows);
     at ||= arena.allocate(bytes.length);
     arena.u8.set(bytes, at);
-    yield { ...rows, at };
+    yield { at, ...rows };
   }
 }
 

@@ -279,7 +279,7 @@ function packBoth(
   const users = [...known, ...newcomers.map(() => -1)];
   const pack = (factors: Factors) => {
     const rows = packed(session, trained, factors, { users });
-    return { ...rows, to: rows.users + known.length * rows.rowBytes };
+    return { to: rows.users + known.length * rows.rowBytes, ...rows };
   };
   const ratings = pack(ratingFactors(trained));
   const ranking = factsOf(trained).choices ? pack(rankingFactors(trained)) : ratings;
@@ -304,11 +304,12 @@ async function searchAll(session: Session, trained: TrainedModel, asked: Asked, 
   }
   if (users.length !== 1) return lists;
   // A single user, the usual request in a service, is handled in this thread: that is faster than starting a run.
-  // On this path no literal adds fields after a leading spread: Node 20 would make hidden classes anew for each
-  // request, which stay in memory until a full collection.
+  // New fields stand before the spreads. Behind them, Node 20 would make hidden classes anew for each request, which
+  // stay in memory until a full collection.
   const one = { scratch: arena.allocate(scratchBytes(asked)), k: 0, ...lists };
   if (guests.newcomers.length > 0) {
-    const options = { ...asked, ...packBoth(session, trained, guests) };
+    const { ranking, ratings } = packBoth(session, trained, guests);
+    const options = { ranking, ratings, ...asked };
     search(host, options, one);
     rate(host, options, one);
     return lists;
