@@ -4,6 +4,7 @@
 //   rank 0     rows 0 … 4 ─┐
 //   rank 1     rows 5 … 9 ─┴─▶ collectRows(rows 3 … 6) ─▶ rank 0
 import { assert } from '../../base/assert.ts';
+import { free } from '../../base/free.ts';
 import { limits } from '../../base/limits.ts';
 import type { Range } from '../../base/ranges.ts';
 import { alone } from '../../base/together.ts';
@@ -80,14 +81,16 @@ function placeRows(
   }
 }
 
-/** Yields all rows of a tensor on rank 0, a range at a time. */
+/** Yields all rows of a tensor on rank 0, a range at a time. Each is valid until the next is asked for. */
 export async function* collected(crew: Crew, tensor: Tensor): AsyncGenerator<Uint8Array> {
   const { collectRows } =
     crew.talk === alone ? { collectRows: undefined } : await import('./exchange.ts');
   for (const window of windowsOf(tensor)) {
-    yield collectRows
+    const bytes = collectRows
       ? await collectRows(crew, tensor, window)
       : joined([rowsHere(crew.arena, tensor, window)], tensor, window);
+    yield bytes;
+    free(bytes);
   }
 }
 
