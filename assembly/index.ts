@@ -10,7 +10,7 @@ export * from './linalg/products';
 export * from './linalg/basis';
 export { symmetric_eigen } from './linalg/eigen';
 export { gram_correlate, cholesky, cholesky_solve_vector, cholesky_solve, cholesky_solve_columns } from './linalg/gram';
-export { directory_dense, directory_csr, directory_shuffle, directory_count, directory_weigh, csr_count_columns, columns_moments, row_dense, rows_distances } from './data';
+export { directory_dense, directory_csr, directory_shuffle, directory_count, directory_entries, directory_gather, directory_weigh, csr_count_columns, columns_moments, row_dense, rows_distances } from './data';
 export * from './linear/columns';
 export * from './linear/gram';
 export * from './linear/block';

@@ -73,22 +73,3 @@ export function owners_place(
     places += <usize>popcnt(used) << 2;
   }
 }
-
-/** Returns the number of entries in `count` sparse rows of a directory (../data.ts). */
-export function directory_entries(count: i32, directory: usize): i32 {
-  let entries = 0;
-  for (let i = 0; i < count; i++, directory += 16) entries += load<i32>(directory, 8);
-  return entries;
-}
-
-/** Copies the column indices of `count` sparse rows to `out`, one row after the other, and points the directory there. */
-export function directory_gather(count: i32, directory: usize, out: usize): void {
-  for (let i = 0; i < count; i++, directory += 16) {
-    const from = load<usize>(directory), bytes = <usize>load<i32>(directory, 8) << 2;
-    let at: usize = 0;
-    for (; at + 16 <= bytes; at += 16) v128.store(out + at, v128.load(from + at));
-    for (; at < bytes; at += 4) store<i32>(out + at, load<i32>(from + at));
-    store<usize>(directory, out);
-    out += bytes;
-  }
-}

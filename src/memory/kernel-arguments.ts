@@ -61,6 +61,8 @@ export const kernelArguments = {
   directory_shuffle: ['count', 'seed', 'directory', 'weights'],
   directory_weigh: ['count', 'directory', 'weights', 'out'],
   directory_count: ['count', 'wanted', 'directory'],
+  directory_entries: ['count', 'directory'],
+  directory_gather: ['count', 'directory', 'out'],
   row_dense: ['storage', 'entry', 'd', 'scale', 'to', 'work'],
   csr_count_columns: ['count', 'directory', 'counts'],
   columns_order: ['columns', 'counts', 'starts', 'order', 'buckets'],

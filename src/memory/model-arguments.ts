@@ -35,8 +35,6 @@ export const modelArguments = {
   linear_scores: ['storage', 'count', 'directory', 'd', 'scale', 'weights', 'w', 'intercept', 'scores', 'sums', 'work'],
   owners_count: ['first', 'last', 'words', 'partitions', 'partition', 'marks', 'taken', 'common'],
   owners_place: ['first', 'last', 'words', 'partitions', 'partition', 'marks', 'next', 'listed', 'places', 'ids'],
-  directory_entries: ['count', 'directory'],
-  directory_gather: ['count', 'directory', 'out'],
   rows_standardize: ['storage', 'rows', 'd', 'stride', 'scale', 'x', 'factors', 'outStride', 'out'],
   sweep_entries: ['count', 'list', 'partitions', 'places'],
   sweep_pack: ['count', 'list', 'partitions', 'places', 'firsts', 'starts', 'entries'],
