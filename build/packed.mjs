@@ -1,14 +1,27 @@
 // Binary data inside bundled code: compressed, as base64.
-import { readFileSync } from 'node:fs';
+import { createHash, randomUUID } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { brotliCompressSync, constants } from 'node:zlib';
+import { root } from './setup.mjs';
 
-/** Files that are alike, one after the other, take little more than one of them. */
+const cache = join(root, 'node_modules/.cache/perpetuum');
+
+/** Brotli, cached by content: it would be a third of every build, and its inputs seldom change. */
 export function compress(bytes) {
+  const cached = join(cache, `${createHash('sha256').update(bytes).digest('hex')}.br`);
+  if (existsSync(cached)) return readFileSync(cached);
+  // The largest window lets similar files in a row take little more than one of them.
   const params = {
     [constants.BROTLI_PARAM_QUALITY]: 10,
     [constants.BROTLI_PARAM_LGWIN]: constants.BROTLI_MAX_WINDOW_BITS,
   };
-  return brotliCompressSync(bytes, { params });
+  const compressed = brotliCompressSync(bytes, { params });
+  const temporary = join(cache, randomUUID());
+  mkdirSync(cache, { recursive: true });
+  writeFileSync(temporary, compressed);
+  renameSync(temporary, cached);
+  return compressed;
 }
 
 export const pack = (bytes) => compress(bytes).toString('base64');
