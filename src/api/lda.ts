@@ -23,7 +23,8 @@ import {
   type FitSummary,
 } from './fitted.ts';
 import { readTable, writeTable } from './table-text.ts';
-import { corpusFacts, type TextOptions } from '../data/corpus/options.ts';
+import type { TextOptions } from '../data/corpus/options.ts';
+import { extractPreprocessing } from '../data/preprocessing.ts';
 
 export type LdaFitOptions = Omit<FitOptions, 'table' | 'tolerance'> &
   TextOptions &
@@ -86,7 +87,7 @@ export class LdaModel {
     check(texts);
     if (texts.length === 0) return [];
     return this.#on(texts, async (session, trained, own) => {
-      const like = corpusFacts(trained.facts);
+      const like = extractPreprocessing('corpus', trained);
       // If no text has a known word, the loader assumes a wrong corpus and throws. Here such input is valid, so
       // append a dummy text with a known word. Its result is dropped below.
       const texts = [...own, like.vocabulary[0] ?? ''];
@@ -104,7 +105,7 @@ export class LdaModel {
   async score(texts: readonly string[]): Promise<Metrics> {
     check(texts);
     return this.#on(texts, async (session, trained, own) => {
-      const like = corpusFacts(trained.facts);
+      const like = extractPreprocessing('corpus', trained);
       const data = await placeTexts(session.host, own, { like, signal: session.signal });
       return lda.evaluate(session, trained, data);
     });

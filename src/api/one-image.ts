@@ -10,7 +10,7 @@ import type { Session, TrainedModel } from '../models/contract/model.ts';
 import type { FitOptions } from './estimator.ts';
 import { onModel, type Fitted } from './fitted.ts';
 import type { AnyRow } from './rows.ts';
-import { samplesFacts } from '../data/load/sample-options.ts';
+import { extractPreprocessing } from '../data/preprocessing.ts';
 
 /** An image file: its bytes, its path, or a URL with `file:` or `data:`. */
 export type ImageFile = Buffer | ArrayBuffer | Blob | string | URL;
@@ -81,7 +81,7 @@ export async function onImage<T>(
     const { host, signal } = session;
     const errands = host.errands();
     assert(errands !== undefined, 'the workers of a host in this process are threads');
-    const like = samplesFacts(trained.facts);
+    const like = extractPreprocessing('samples', trained);
     const how = { given: new Map([[name, shared]]), labels, like, signal };
     const { arena } = host;
     const pool = helperPool(errands, arena);

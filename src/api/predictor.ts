@@ -20,7 +20,7 @@ import { isImageFile, onImage, type Answer, type ImageFile, type OneRow } from '
 import type { Numbers } from './matrix.ts';
 import { isEmpty, isRows } from './rows.ts';
 import { checkOf, type RowChecks } from './strict.ts';
-import { samplesFacts } from '../data/load/sample-options.ts';
+import { extractPreprocessing } from '../data/preprocessing.ts';
 
 /** Copies predictions of all rows out of the host's memory. */
 type Read<T> = (found: Predictions) => T[] | Promise<T[]>;
@@ -203,7 +203,7 @@ export class Predictor<P> {
     how: Pick<How, 'compared' | 'check' | 'group'>,
     body: (session: Session, trained: TrainedModel, data: Samples) => Promise<T>,
   ): Promise<T> {
-    const like = samplesFacts(this.fitted.facts);
+    const like = extractPreprocessing('samples', this.fitted);
     // A learned distance does not need labels for predictions, but is evaluated with them.
     const isGiven = this.#kind.labels === 'none' && given.y !== undefined;
     const labels = isGiven ? 'class' : this.#kind.labels;

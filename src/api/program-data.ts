@@ -14,8 +14,8 @@ import { placeTexts } from './lda.ts';
 import type { AnyLabel } from './labels.ts';
 import type { Numbers } from './matrix.ts';
 import { idsOf, placeRatings, triplesOf, type Ratable } from './ratings.ts';
-import { samplesFacts, type LoadedSamples } from '../data/load/sample-options.ts';
-import { corpusFacts } from '../data/corpus/options.ts';
+import type { LoadedSamples } from '../data/load/sample-options.ts';
+import { extractPreprocessing } from '../data/preprocessing.ts';
 
 /** A file, or rows as objects, rows of numbers, ratings, or texts. */
 export type ProgramData = string | Numbers | readonly Row[] | Ratable | readonly string[];
@@ -70,7 +70,7 @@ async function placeTable(
   X: Numbers | readonly Row[],
   { target: y, known, compared }: Asked,
 ): Promise<Placed> {
-  const like = known && samplesFacts(known.fitted.facts);
+  const like = known && extractPreprocessing('samples', known.fitted);
   const { labels = 'class' } = model;
   const placed = await placeGiven(session, { X, y }, { labels, like, compared });
   const { data, read, classes } = placed;
@@ -97,7 +97,7 @@ export async function placeData(place: Destination, asked: Asked): Promise<Place
   if (typeof data === 'string') return { data: await readFile(place, data, asked) };
   if (model.input === 'ratings') return placePairs(place, data as Ratable, asked);
   if (model.input === 'corpus') {
-    const like = known && { like: corpusFacts(known.fitted.facts) };
+    const like = known && { like: extractPreprocessing('corpus', known.fitted) };
     const options = { signal: session.signal, ...like };
     return { data: await placeTexts(session.host, data as readonly string[], options) };
   }

@@ -7,7 +7,8 @@ import { loadSamples } from '../data/load-samples.ts';
 import type { JobHost } from '../supervisor/host.ts';
 import { rowsOf, type Matrix, type Numbers } from './matrix.ts';
 import { inTermsOfRows, readTable, type TableText } from './table-text.ts';
-import type { LoadedSamples, SamplesFacts, SamplesOptions } from '../data/load/sample-options.ts';
+import type { LoadedSamples, SamplesOptions } from '../data/load/sample-options.ts';
+import type { Preprocessing } from '../data/preprocessing.ts';
 
 /** Any object with a field for each column, including interface types. Not an array: that is a row of numbers. */
 export type AnyRow = object & { readonly [Symbol.iterator]?: never };
@@ -65,7 +66,7 @@ export type RowsOptions = Pick<
 };
 
 /** @throws ERR_CONFIG for rows as objects, if the model was trained on numbers */
-export function checkNamed(like: SamplesFacts | undefined): void {
+export function checkNamed(like: Preprocessing<'samples'> | undefined): void {
   if (like === undefined || like.schema !== undefined) return;
   const rule = `the model was trained on numbers: X must be rows of ${like.columns} numbers`;
   throw configError(rule, 'objects');

@@ -14,9 +14,10 @@ import { isPipe } from './open/pipe.ts';
 import { probeFiles, requireFormat } from './load/files.ts';
 import { withSession, type Host, type Session } from './load/session.ts';
 import type { CsvShape, Format, Probes } from './probe/shapes.ts';
-import type { CorpusFacts, CorpusOptions } from './corpus/options.ts';
+import type { CorpusOptions } from './corpus/options.ts';
 import { finish, type LoadedCorpus } from './corpus/blocks.ts';
 import { sumOf } from './lists.ts';
+import type { Preprocessing } from './preprocessing.ts';
 
 export type { LoadedCorpus } from './corpus/blocks.ts';
 
@@ -133,7 +134,7 @@ async function read(
   given: CorpusOptions,
 ): Promise<LoadedCorpus> {
   const { like: known, ...others } = given;
-  const { classes: _, ...withoutClasses } = known ?? ({} as CorpusFacts);
+  const { classes: _, ...withoutClasses } = known ?? ({} as Preprocessing<'corpus'>);
   const options = known?.sets ? { ...others, like: withoutClasses } : given;
   const input = await inputOf(session, paths, options);
   if (input.areCounts && options.phrases === true) {

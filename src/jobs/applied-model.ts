@@ -2,7 +2,7 @@
 import { unreachable } from '../base/assert.ts';
 import { SystemError } from '../base/errors.ts';
 import { soloWorld } from '../base/world.ts';
-import type { Dataset, Ratings } from '../data/dataset.ts';
+import type { Dataset } from '../data/dataset.ts';
 import type { Session, TrainedModel } from '../models/contract/model.ts';
 import type { ReadsRows } from '../models/contract/saved.ts';
 import { unusedWith } from '../models/contract/unused.ts';
@@ -12,9 +12,7 @@ import { openSession, withHost } from './housing.ts';
 import { readCorpus, readRatings, readSamples, withLoaders, type Reading } from './input.ts';
 import type { JobHooks, PredictJob } from './job.ts';
 import { openModel } from './saved-model.ts';
-import { samplesFacts } from '../data/load/sample-options.ts';
-import { corpusFacts } from '../data/corpus/options.ts';
-import type { RatingsFacts } from '../data/load/rating-options.ts';
+import { extractPreprocessing } from '../data/preprocessing.ts';
 
 export type AppliedModel = Awaited<ReturnType<typeof openModel>> & {
   readonly host: JobHost;
@@ -47,17 +45,6 @@ export async function notAble(
   return new SystemError('ERR_CONFIG', rule + other);
 }
 
-/** The users and items of a model: their counts, their text ids if any, and their columns. */
-export function ratingFacts(trained: TrainedModel): RatingsFacts {
-  const { users, items, userBase, itemBase, columns } = trained.facts as unknown as Ratings;
-  const ids = (name: 'userIds' | 'itemIds') => {
-    const found = trained.tensors.find((tensor) => tensor.name === name);
-    return found && { [name]: { at: found.at, bytes: found.shape[0] ?? 0, table: 0 } };
-  };
-  const named = { ...ids('userIds'), ...ids('itemIds') };
-  return { users, items, userBase, itemBase, ...(columns && { columns }), ...named };
-}
-
 /** Reads data with the classes and columns of the model's training data. */
 export function readAs(
   kind: Dataset['kind'],
@@ -66,11 +53,11 @@ export function readAs(
 ): Promise<Dataset> {
   switch (kind) {
     case 'ratings':
-      return readRatings(reading, paths, ratingFacts(trained));
+      return readRatings(reading, paths, extractPreprocessing('ratings', trained));
     case 'corpus':
-      return readCorpus(reading, paths, corpusFacts(trained.facts));
+      return readCorpus(reading, paths, extractPreprocessing('corpus', trained));
     case 'samples':
-      return readSamples(reading, paths, samplesFacts(trained.facts));
+      return readSamples(reading, paths, extractPreprocessing('samples', trained));
     default:
       return unreachable(kind);
   }

@@ -21,9 +21,10 @@ import { loadEither } from './either-labels.ts';
 import { countText, rowsText } from '../judging/words.ts';
 import type { InputOptions, JobHooks } from './job.ts';
 import { labelNote, uniqueLabelsWarning } from './label-note.ts';
-import type { SamplesFacts, SamplesOptions } from '../data/load/sample-options.ts';
-import type { CorpusFacts, CorpusOptions } from '../data/corpus/options.ts';
-import type { RatingsFacts, RatingsOptions } from '../data/load/rating-options.ts';
+import type { SamplesOptions } from '../data/load/sample-options.ts';
+import type { CorpusOptions } from '../data/corpus/options.ts';
+import type { RatingsOptions } from '../data/load/rating-options.ts';
+import type { Preprocessing } from '../data/preprocessing.ts';
 
 /** Number of loader threads: one per core, up to `limits.loadersMax`. `hosts`: number of hosts sharing the cores. */
 export function loaderThreads(hosts = 1): number {
@@ -122,7 +123,7 @@ function sizeOf({ rows, columns, schema }: Samples): string {
 export async function readSamples(
   reading: Reading,
   paths: readonly string[],
-  like?: SamplesFacts,
+  like?: Preprocessing<'samples'>,
 ): Promise<Samples> {
   const { label: wanted, table, imageSize } = reading.input;
   const options = { ...reading, ...watching(reading), label: wanted, table, imageSize, like };
@@ -160,7 +161,7 @@ function labelsOf({ label, targets, classes }: Samples) {
 export async function readRatings(
   reading: Reading,
   paths: readonly string[],
-  like?: RatingsFacts,
+  like?: Preprocessing<'ratings'>,
 ): Promise<Ratings> {
   const { input, values, repeated } = reading;
   const codes = input.table?.missingValues;
@@ -200,7 +201,7 @@ function documentsBy(reading: Reading): CorpusOptions {
 export async function readCorpus(
   reading: Reading,
   paths: readonly string[],
-  like?: CorpusFacts,
+  like?: Preprocessing<'corpus'>,
 ): Promise<Corpus> {
   const spill = like === undefined ? reading.spill : undefined;
   const options = { ...documentsBy(reading), like, spill };

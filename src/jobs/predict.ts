@@ -10,7 +10,7 @@ import type { Codes, Model, Session, TrainedModel } from '../models/contract/mod
 import type { CodePredictions } from '../models/contract/predictions.ts';
 import { requireOne } from '../models/contract/targets.ts';
 import { loadModels } from '../models/registry.ts';
-import { ratingFacts, readFiles, withModel, type AppliedModel } from './applied-model.ts';
+import { readFiles, withModel, type AppliedModel } from './applied-model.ts';
 import { openGlance } from './glance.ts';
 import { readRatings, readSamples, withLoaders, type Reading } from './input.ts';
 import type { EvaluateJob, JobDone, JobHooks, PredictJob } from './job.ts';
@@ -20,7 +20,7 @@ import { predictionLines, type PredictionForm, type RowNames } from './predictio
 import { termsOf } from './reading.ts';
 import { predictsByRows } from './saved-model.ts';
 import { lastUse } from './spill.ts';
-import type { SamplesFacts } from '../data/load/sample-options.ts';
+import { extractPreprocessing, type Preprocessing } from '../data/preprocessing.ts';
 
 /** The model and the data of a job. The kind of data is known only at run time, so it is typed `never`. */
 type Scored = Omit<AppliedModel, 'model'> & {
@@ -108,7 +108,7 @@ async function seenRatings(
   } as const;
   return withLoaders(
     host,
-    (pool) => readRatings({ ...reading, pool }, seen, ratingFacts(trained)),
+    (pool) => readRatings({ ...reading, pool }, seen, extractPreprocessing('ratings', trained)),
     seen,
   );
 }
@@ -238,7 +238,7 @@ async function codesOf({ model, trained }: Coded): Promise<Codes<Samples>> {
 }
 
 /** The schema of a file of codes, with the column names that `predict --as csv` writes. */
-async function codeFacts(applied: Coded): Promise<SamplesFacts> {
+async function codeFacts(applied: Coded): Promise<Preprocessing<'samples'>> {
   const { name = 'code', columns } = (await codesOf(applied)).of(applied.trained.facts);
   const features = Array.from({ length: columns }, (_, at) => {
     return { kind: 'number', name: `${name}${at}`, at, to: at, mean: 0 } as const;

@@ -8,18 +8,18 @@ import { ownRatingReader } from '../data/rows/rating-reader.ts';
 import { openRooms } from '../data/rows/rooms.ts';
 import type { OwnRating, Recommended } from '../models/contract/model.ts';
 import type { JobHost } from '../supervisor/host.ts';
-import { notAble, ratingFacts, withModel, type AppliedModel } from './applied-model.ts';
+import { notAble, withModel, type AppliedModel } from './applied-model.ts';
 import { readRatings, withLoaders, type Reading } from './input.ts';
 import type { JobDone, JobHooks, RecommendJob } from './job.ts';
 import { scoredHousing } from './memory/scored.ts';
 import { withOutput } from './output.ts';
 import { recommendsByRows } from './saved-model.ts';
 import { lastUse } from './spill.ts';
-import type { RatingsFacts } from '../data/load/rating-options.ts';
+import { extractPreprocessing, type Preprocessing } from '../data/preprocessing.ts';
 
 type Loading = Pick<Reading, 'host' | 'pool' | 'hooks' | 'housing'> & {
   readonly job: RecommendJob;
-  readonly facts: RatingsFacts;
+  readonly facts: Preprocessing<'ratings'>;
 };
 
 type Side = { readonly size: number; readonly base: number; readonly texts: IdTexts | undefined };
@@ -149,7 +149,7 @@ function* jsonOf(
 /** Replaces item indices by item names. */
 function named(
   host: JobHost,
-  { itemBase, itemIds }: RatingsFacts,
+  { itemBase, itemIds }: Preprocessing<'ratings'>,
   lists: readonly (readonly Recommended[])[],
 ): readonly List['items'][] {
   const numbers = lists.flat().map(({ item }) => item);
@@ -164,7 +164,7 @@ async function alikeTo(
   { top, leastRatings }: RecommendJob,
   { host, session, trained, model }: AppliedModel,
 ): Promise<readonly List[]> {
-  const facts = ratingFacts(trained);
+  const facts = extractPreprocessing('ratings', trained);
   const side = { size: facts.items, base: facts.itemBase, texts: facts.itemIds };
   const items = await withLoaders(host, (pool) => findIds(host, pool, ids, side), []);
   const missing = ids[items.indexOf(-1)];
@@ -185,7 +185,7 @@ async function bestFor(
 ): Promise<readonly List[]> {
   const { host, session, trained, model } = applied;
   const { top, leastRatings, data, ratings: ownFiles = [] } = job;
-  const facts = ratingFacts(trained);
+  const facts = extractPreprocessing('ratings', trained);
   const side = { size: facts.users, base: facts.userBase, texts: facts.userIds };
   const housing = scoredHousing({ ...applied, job });
   const read = async (pool: LoaderPool) => {

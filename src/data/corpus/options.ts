@@ -1,17 +1,7 @@
 // How corpora are read from files.
-import type { Corpus } from '../dataset.ts';
 import type { Watch } from '../load/session.ts';
 import type { FileForm } from '../probe/shapes.ts';
-
-/** Properties of the training set that are needed to read later documents the same way. */
-export type CorpusFacts = Pick<
-  Corpus,
-  'words' | 'vocabulary' | 'base' | 'sets' | 'cut' | 'phrases' | 'labelColumn'
-> & { readonly classes?: readonly string[] };
-
-/** Extracts the properties of the training corpus from the facts of a saved model. */
-export const corpusFacts = (facts: Readonly<Record<string, unknown>>): CorpusFacts =>
-  ({ classes: [], vocabulary: [], ...facts }) as unknown as CorpusFacts;
+import type { Preprocessing } from '../preprocessing.ts';
 
 /** Options that divide texts into documents and words. */
 export type TextOptions = {
@@ -50,5 +40,5 @@ export type CorpusOptions = Watch &
     /** A document may have several labels, with commas between them: see `Corpus.sets`. */
     readonly several?: boolean | undefined;
     /** The training set. Words outside its vocabulary are skipped and counted. */
-    readonly like?: CorpusFacts | undefined;
+    readonly like?: Preprocessing<'corpus'> | undefined;
   };

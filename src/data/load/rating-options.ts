@@ -1,14 +1,9 @@
 // How ratings are read from files.
-import type { RatingNames, Ratings } from '../dataset.ts';
+import type { RatingNames } from '../dataset.ts';
 import type { FileForm } from '../probe/shapes.ts';
 import type { Housing } from './housing.ts';
 import type { Watch } from './session.ts';
-
-/** Properties of the training set that are needed to read a test set the same way. */
-export type RatingsFacts = Pick<
-  Ratings,
-  'users' | 'items' | 'userBase' | 'itemBase' | 'userIds' | 'itemIds' | 'columns'
->;
+import type { Preprocessing } from '../preprocessing.ts';
 
 export type RatingsOptions = Watch &
   FileForm & {
@@ -26,7 +21,7 @@ export type RatingsOptions = Watch &
     /** Cell values that mean "not rated". By default they are detected, in tables with one column per item. */
     readonly unknown?: readonly string[] | undefined;
     /** The users and items of the training set. Other ids get index −1. */
-    readonly like?: RatingsFacts | undefined;
+    readonly like?: Preprocessing<'ratings'> | undefined;
     /** Decides where the ratings are stored; in memory when absent. */
     readonly housing?: Housing | undefined;
   };

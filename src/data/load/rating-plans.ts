@@ -4,11 +4,12 @@ import { quoted, errorAt, code } from '../parse/codes.ts';
 import type { Probe, RatingsShape } from '../probe/shapes.ts';
 import { violationError, type FilePlan, type Parsed } from './files.ts';
 import type { Session } from './session.ts';
-import type { RatingsOptions, RatingsFacts } from './rating-options.ts';
+import type { RatingsOptions } from './rating-options.ts';
 import { knownTask } from '../table/codes.ts';
 import type { NamedRules } from '../parse/rules.ts';
 import { openTable, type Numbered } from './ids.ts';
 import { mtxTriples } from './coordinates.ts';
+import type { Preprocessing } from '../preprocessing.ts';
 
 const anyInteger = 2 ** 31 - 2;
 
@@ -107,7 +108,7 @@ export async function namedPlans(
 export type Side = 'user' | 'item';
 
 /** The users or the items of the training data. */
-export const sideIn = (like: RatingsFacts, side: Side): Numbered => {
+export const sideIn = (like: Preprocessing<'ratings'>, side: Side): Numbered => {
   return { size: like[`${side}s`], base: like[`${side}Base`], texts: like[`${side}Ids`] };
 };
 

@@ -3,16 +3,7 @@ import type { Labelling, Samples } from '../dataset.ts';
 import type { FileForm, Format } from '../probe/shapes.ts';
 import type { Housing } from './housing.ts';
 import type { Watch } from './session.ts';
-
-/** Properties of the training set that are needed to read a test set the same way. */
-export type SamplesFacts = Pick<
-  Samples,
-  'storage' | 'columns' | 'base' | 'classes' | 'scale' | 'schema' | 'image'
->;
-
-/** Extracts the properties of the training samples from the facts of a saved model. */
-export const samplesFacts = (facts: Readonly<Record<string, unknown>>): SamplesFacts =>
-  ({ ...facts, columns: facts['features'] }) as unknown as SamplesFacts;
+import type { Preprocessing } from '../preprocessing.ts';
 
 export type SamplesOptions = Watch &
   FileForm & {
@@ -54,7 +45,7 @@ export type SamplesOptions = Watch &
      */
     readonly rowColumns?: Readonly<Record<string, string>> | undefined;
     /** The training set, when loading data for a trained model. */
-    readonly like?: SamplesFacts | undefined;
+    readonly like?: Preprocessing<'samples'> | undefined;
     /** Decides where rows of libsvm and tables are stored; in memory when absent. */
     readonly housing?: Housing | undefined;
   };

@@ -1,6 +1,6 @@
 // Tables of plain numbers: recognises them by their first lines, and builds their schema without examining all cells.
 import { upTo } from '../lists.ts';
-import type { SamplesFacts, SamplesOptions } from '../load/sample-options.ts';
+import type { SamplesOptions } from '../load/sample-options.ts';
 import { requireStorage } from '../load/text-samples.ts';
 import { errorAt } from '../parse/codes.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
@@ -12,6 +12,7 @@ import { shapeOf } from './profile.ts';
 import { placeOf, type FeatureColumn, type Schema } from './schema.ts';
 import type { TableReading } from './study.ts';
 import { fieldsOf } from './targets.ts';
+import type { Preprocessing } from '../preprocessing.ts';
 
 /** Index of the column that --label names; undefined if it names none. @throws ERR_CONFIG */
 const namedLabel = (shape: CsvShape, { label = 'last' }: SamplesOptions) =>
@@ -122,7 +123,7 @@ export function plainColumns(probe: Probe, label: number, options: SamplesOption
 /** The columns for a model without a schema, by position. @throws ERR_DATA for a file with too few columns */
 export function columnsByPlace(
   probe: Probe,
-  { columns }: Pick<SamplesFacts, 'columns'>,
+  { columns }: Pick<Preprocessing<'samples'>, 'columns'>,
   options: SamplesOptions,
 ): TableReading {
   requireStorage(probe.path, false, options);

@@ -4,12 +4,28 @@ import { createHash } from 'node:crypto';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 
+/** Facts of the preprocessing that a reader of format 3 would ignore, and then predict wrongly. */
+const FORMAT_4_FACTS: readonly string[] = ['columnOffsets'];
+
+type Facts = ModelCard['facts'];
+
+function needsFormat4(facts: Facts): boolean {
+  const targets = (facts['targets'] ?? []) as readonly { readonly facts: Facts }[];
+  return (
+    FORMAT_4_FACTS.some((name) => facts[name] !== undefined) ||
+    targets.some((target) => needsFormat4(target.facts))
+  );
+}
+
 /**
  * Format version of the card. 1: readable by every version of the library. 2: models with several targets, and
- * neighbours stored as lists of entries. 3: models split into parts. The library refuses formats that it does not know.
+ * neighbours stored as lists of entries. 3: models split into parts. 4: models with one of `FORMAT_4_FACTS`, in parts
+ * or not. The library refuses formats that it does not know.
  */
-const versionOf = ({ facts, parts }: Pick<ModelCard, 'facts' | 'parts'>) =>
-  parts !== undefined ? 3 : 'targets' in facts || 'entries' in facts ? 2 : 1;
+function versionOf({ facts, parts }: Pick<ModelCard, 'facts' | 'parts'>): number {
+  if (needsFormat4(facts)) return 4;
+  return parts !== undefined ? 3 : 'targets' in facts || 'entries' in facts ? 2 : 1;
+}
 
 /** A file with some rows of a model. `sha256`: the hashes of its header and of each block of rows, in base64. */
 export type Part = { readonly file: string; readonly bytes: number; readonly sha256: string };
@@ -65,8 +81,8 @@ export function parseCard(
     readonly checksum?: unknown;
   };
   const { format, model, facts, modelHash } = card;
-  if (![1, 2, 3].includes(format!)) {
-    const rule = `must have format 1, 2 or 3, found ${String(format)}`;
+  if (![1, 2, 3, 4].includes(format!)) {
+    const rule = `must have format 1, 2, 3 or 4, found ${String(format)}`;
     refuse(rule, 'it was saved by another version');
   }
   if (typeof model !== 'string' || !isObject(facts) || !/^[0-9a-f]{64}$/.test(modelHash ?? '')) {

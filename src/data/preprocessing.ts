@@ -1,0 +1,58 @@
+// The fitted preprocessing of a training set: everything that turns later data into the numbers that the model was
+// trained on. It is fitted once, when the training set is loaded, is never changed, and is saved among the model's
+// facts. Readers take it as their `like` option. A training set is its own preprocessing.
+import type { Corpus, Dataset, Ratings, Samples } from './dataset.ts';
+
+type Variants = {
+  readonly samples: Pick<
+    Samples,
+    'storage' | 'columns' | 'base' | 'classes' | 'scale' | 'schema' | 'image'
+  >;
+  readonly corpus: Pick<
+    Corpus,
+    'words' | 'vocabulary' | 'base' | 'sets' | 'cut' | 'phrases' | 'labelColumn'
+  > & { readonly classes?: readonly string[] };
+  readonly ratings: Pick<
+    Ratings,
+    'users' | 'items' | 'userBase' | 'itemBase' | 'userIds' | 'itemIds' | 'columns'
+  >;
+};
+
+export type Preprocessing<Kind extends Dataset['kind']> = Variants[Kind];
+
+type WithFacts = { readonly facts: Readonly<Record<string, unknown>> };
+type PlacedTensor = {
+  readonly name: string;
+  readonly shape: readonly number[];
+  readonly at: number;
+};
+
+/** What is needed of a saved model. The text ids of ratings are tensors, which must be in the host's memory. */
+type Saved = {
+  readonly samples: WithFacts;
+  readonly corpus: WithFacts;
+  readonly ratings: WithFacts & { readonly tensors: readonly PlacedTensor[] };
+};
+
+function extractIds({ facts, tensors }: Saved['ratings']): Variants['ratings'] {
+  const { users, items, userBase, itemBase, columns } = facts as unknown as Ratings;
+  const findIds = (name: 'userIds' | 'itemIds') => {
+    const ids = tensors.find((tensor) => tensor.name === name);
+    return ids && { [name]: { at: ids.at, bytes: ids.shape[0] ?? 0, table: 0 } };
+  };
+  const texts = { ...findIds('userIds'), ...findIds('itemIds') };
+  return { users, items, userBase, itemBase, ...(columns && { columns }), ...texts };
+}
+
+const extractors: { readonly [Kind in keyof Saved]: (saved: Saved[Kind]) => Variants[Kind] } = {
+  samples: ({ facts }) => ({ ...facts, columns: facts['features'] }) as Variants['samples'],
+  corpus: ({ facts }) =>
+    ({ classes: [], vocabulary: [], ...facts }) as unknown as Variants['corpus'],
+  ratings: extractIds,
+};
+
+/** The preprocessing that a model was saved with. */
+export const extractPreprocessing = <Kind extends Dataset['kind']>(
+  kind: Kind,
+  saved: Saved[Kind],
+): Preprocessing<Kind> => extractors[kind](saved);
