@@ -1,6 +1,6 @@
 // Models that releases stored predict the same for single rows as `perpetuum predict` did for their files: its
 // answers are in test/testdata/releases. The package for browsers predicts the same, to the bit.
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { basename, join, relative, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { test } from 'uvu';
@@ -11,12 +11,10 @@ import { tableModels } from '../../src/anywhere/table-models.ts';
 import type { Prediction } from '../../src/anywhere/row-model.ts';
 import { splitCells } from '../../src/data/probe/cells.ts';
 import { packageFolder } from '../helpers/command.ts';
+import { listStoredFolders, releases } from '../helpers/releases.ts';
 import { readTranscript } from '../helpers/transcript.ts';
 
-const releases = join(packageFolder, 'test/testdata/releases');
-const folders = readdirSync(releases).flatMap((release) =>
-  readdirSync(join(releases, release)).map((name) => join(releases, release, name)),
-);
+const folders = listStoredFolders().map((place) => join(releases, place));
 
 type Card = {
   readonly model: string;
@@ -122,7 +120,8 @@ for (const folder of folders) {
     if (file === '' || !existsSync(path) || unlike.includes(`${basename(folder)}/${name}`))
       continue;
     const card = JSON.parse(readFileSync(path, 'utf8')) as Card;
-    if (!Object.hasOwn(allModels, card.model)) continue;
+    // Single rows are predicted from one file of weights.
+    if (!Object.hasOwn(allModels, card.model) || 'parts' in card) continue;
     test(`${place}: ${exchange.asked}`, async () => {
       const weights = readFileSync(join(folder, name, 'weights.safetensors'));
       const model = openAny(card, weights);

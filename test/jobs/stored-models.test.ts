@@ -6,31 +6,31 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { SystemError } from '../../src/base/errors.ts';
+import { limits } from '../../src/base/limits.ts';
 import { close } from '../../src/index.ts';
 import { openModel } from '../../src/jobs/saved-model.ts';
 import { createMemory, openArena } from '../../src/memory/arena.ts';
 import { planLayout } from '../../src/memory/layout.ts';
+import type { ModelCard } from '../../src/models/contract/card.ts';
 import { models } from '../helpers/registry.ts';
 import { packageFolder, perpetuum, withFolder } from '../helpers/command.ts';
+import { listStoredFolders, releases } from '../helpers/releases.ts';
 import { answerTo, assertHolds, isStoring, readTranscript, store } from '../helpers/transcript.ts';
 
-const releases = join(packageFolder, 'test/testdata/releases');
-const folders = readdirSync(releases).flatMap((release) =>
-  readdirSync(join(releases, release)).map((name) => ({
-    place: `${release}/${name}`,
-    folder: join(releases, release, name),
-    storing: process.env['STORE'] === release,
-  })),
-);
+const folders = listStoredFolders().map((place) => ({
+  place,
+  folder: join(releases, place),
+  storing: place.startsWith(`${process.env['STORE']}/`),
+}));
 
 test.after.each(() => process.chdir(packageFolder));
 test.after(close);
 
-test('stored models: there is one of every kind', () => {
+test('stored models: there is one of every model and released format', () => {
   const cards = folders.flatMap(({ folder }) =>
     readdirSync(folder, { recursive: true, encoding: 'utf8' })
       .filter((name) => name.endsWith('model.json'))
-      .map((name) => JSON.parse(readFileSync(join(folder, name), 'utf8')) as { model: string }),
+      .map((name) => JSON.parse(readFileSync(join(folder, name), 'utf8')) as ModelCard),
   );
   const kinds = new Set(cards.map(({ model }) => model));
   const missing = models.filter(({ name }) => !kinds.has(name));
@@ -38,6 +38,8 @@ test('stored models: there is one of every kind', () => {
     missing.map(({ name }) => name),
     [],
   );
+  assert.equal([...new Set(cards.map(({ format }) => format))].sort(), [1, 2, 3]);
+  assert.ok(cards.some(({ facts }) => 'wanted' in facts));
 });
 
 for (const { place, folder, storing } of folders) {
@@ -46,7 +48,11 @@ for (const { place, folder, storing } of folders) {
   if (storing) {
     test(`${place}: is stored`, async () => {
       process.chdir(folder);
+      const { partBytes } = limits;
+      // Lowers the limit, so that small models are saved in parts.
+      if (place.endsWith('/parts')) Object.assign(limits, { partBytes: 512 });
       writeFileSync(path, await store(exchanges));
+      Object.assign(limits, { partBytes });
     });
     continue;
   }

@@ -1,7 +1,7 @@
 // States of --checkpoint that releases have written: this version goes on from them, to the same model. A change of a
-// model's state shows here. STORE=1 writes them anew, for a release or a new format:
+// model's state shows here. STORE=COMMIT writes the checkpoints of a new release:
 //
-//   STORE=1 npm test -- --only jobs-stored-states
+//   STORE=COMMIT npm test -- --only jobs-stored-states
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -29,8 +29,8 @@ type Training = {
   readonly near?: number;
 };
 
-/** Trainings by the folder of their state. Options have their values in the release, where later defaults may differ. */
-const trainings: Readonly<Record<string, Training>> = {
+/** Trainings of 2076bdf8, by the folder of their state. Options have their values in the release, where later defaults may differ. */
+const first: Readonly<Record<string, Training>> = {
   boosting: { line: 'boosting classes.csv --trees 8 --depth 5' },
   cnn: {
     line: 'cnn ../releases/2076bdf8/photos/photos --layers "conv 2, pool, 4" --passes 6 --consistency bsp',
@@ -81,6 +81,45 @@ const trainings: Readonly<Record<string, Training>> = {
     filed: true,
     near: 1e-6,
   },
+};
+
+const twoHosts = [2, 1];
+const net = '--passes 6 --batch-size 16 --consistency bsp';
+
+/** Trainings of 6108e216. */
+const second: Readonly<Record<string, Training>> = {
+  'boosting-weights': { line: 'boosting numbers.csv --trees 8 --depth 3 --weights b' },
+  'forest-weights': { line: 'random-forest classes.csv --trees 40 --weights b' },
+  huber: { line: 'elastic-net numbers.csv --loss huber --path 9' },
+  'kmeans-weights': { line: 'kmeans classes.csv --clusters 5 --tolerance 0 --weights b' },
+  'logistic-weights': { line: 'logistic classes.csv --lambda 1e-4 --weights b' },
+  'mf-als': { line: 'mf ratings.csv --solver als --rank 5 --passes 6 --tolerance 0' },
+  pca: { line: 'pca wide.csv --components 3 --tolerance 0 --passes 9' },
+  'svr-hinge': { line: 'svr numbers.csv --loss hinge --tolerance 1e-9' },
+  'two-hosts-boosting': { line: 'boosting classes.csv --trees 8 --depth 5', threads: twoHosts },
+  'two-hosts-dnn': { line: `dnn classes.csv --layers 8 ${net}`, threads: twoHosts, near: 0.2 },
+  'two-hosts-kmeans': {
+    line: 'kmeans classes.csv --clusters 5 --tolerance 0 --restarts 3',
+    threads: twoHosts,
+  },
+  'two-hosts-lasso': { line: 'lasso numbers.csv --path 9', threads: twoHosts },
+  'two-hosts-logistic': { line: 'logistic classes.csv --lambda 1e-4', threads: twoHosts },
+  'two-hosts-mf': { line: 'mf ratings.csv --rank 5 --passes 7', threads: twoHosts, near: 1e-6 },
+  'two-hosts-lda-in-files': {
+    line: 'lda texts.tsv --topics 8 --passes 6',
+    threads: twoHosts,
+    filed: true,
+  },
+};
+
+const trainings: Readonly<Record<string, Training>> = {
+  ...first,
+  ...Object.fromEntries(
+    Object.entries(second).map(([name, training]) => [
+      `../releases/6108e216/checkpoints/${name}`,
+      training,
+    ]),
+  ),
 };
 
 test.before(() => process.chdir(stored));
@@ -153,7 +192,7 @@ const goOn = (name: string, { threads = [2], job, change = (text) => text }: Goi
 for (const [name, training] of Object.entries(trainings)) {
   const { line, threads = [1], partitions, near } = training;
   test(`stored states: ${name}`, async () => {
-    const stores = process.env['STORE'] !== undefined;
+    const stores = name.includes(`/${process.env['STORE']}/`);
     if (stores) await (training.filed ? storeFiles(name, training) : store(name));
     const whole = await trainAt({ ...jobOf(line), partitions }, { threads }, () => ({}));
     for (const place of threads.length > 1 ? [threads, [2]] : [[2]]) {
