@@ -7,7 +7,10 @@ type Runtime = typeof import('onnxruntime-web');
 const names = ['onnxruntime-web-oldest', 'onnxruntime-web'];
 
 /** An input with its rows and columns. */
-export type Cells = readonly [cells: Float32Array | readonly string[], ...shape: readonly number[]];
+export type Cells = readonly [
+  cells: Float32Array | Float64Array | readonly string[],
+  ...shape: readonly number[],
+];
 
 type Outputs = Readonly<Record<string, readonly unknown[]>>;
 
@@ -19,7 +22,9 @@ async function runWith(name: string, file: Uint8Array, inputs: Readonly<Record<s
     const tensor =
       cells instanceof Float32Array
         ? new ort.Tensor('float32', cells, shape)
-        : new ort.Tensor('string', [...cells], shape);
+        : cells instanceof Float64Array
+          ? new ort.Tensor('float64', cells, shape)
+          : new ort.Tensor('string', [...cells], shape);
     return [input, tensor] as const;
   });
   const found = await session.run(Object.fromEntries(feeds));

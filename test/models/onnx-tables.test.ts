@@ -71,14 +71,18 @@ async function takeBack(
   return kind.length === 0 ? load(to) : load(to, Kmeans);
 }
 
-/** Runs a file on rows; returns its outputs. */
-function run(file: Uint8Array, rows: readonly Readonly<Record<string, Cell>>[] = people) {
+/** Runs a file on rows; returns its outputs. Numbers are given as `Numbers`. */
+function run(
+  file: Uint8Array,
+  rows: readonly Readonly<Record<string, Cell>>[] = people,
+  Numbers: typeof Float32Array | typeof Float64Array = Float32Array,
+) {
   const columns = Object.keys(rows[0]!).map((name) => {
     const cells = rows.map((row) => row[name]);
     const isText = cells.some((cell) => typeof cell === 'string');
     const own = isText
       ? cells.map((cell) => String(cell ?? ''))
-      : Float32Array.from(cells, (cell) => Number(cell ?? NaN));
+      : new Numbers(cells.map((cell) => Number(cell ?? NaN)));
     return [name, [own, rows.length, 1]] as const;
   });
   return runOnnx(file, Object.fromEntries(columns));
@@ -136,15 +140,15 @@ test('onnx of tables: classes that follow from categories alone', async () => {
 });
 
 test('onnx of tables: weekday, month and hour follow from the days of a date', async () => {
-  // Eighths of a day are exact as float32.
   const [hour, day] = [3_600_000, 86_400_000];
   const orders = Array.from({ length: 200 }, (_, i) => {
-    const sent = Date.UTC(2021, 0, 1) + 51 * i * hour;
+    // On the hour, and 1 s, 1 min and 2 min before it.
+    const sent = Date.UTC(2021, 0, 1) + 51 * i * hour - [0, 1000, 60_000, 120_000, 0][i % 5]!;
     return [sent, sent + (i % 7) * 12 * hour].map((time) => new Date(time));
   });
   const rows = orders.map(([sent, left]) => ({
-    sent: sent!.toISOString().slice(0, 16),
-    left: left!.toISOString().slice(0, 16),
+    sent: sent!.toISOString().slice(0, 19),
+    left: left!.toISOString().slice(0, 19),
   }));
   const wanted = orders.map(
     ([sent], i) => sent!.getUTCDay() + sent!.getUTCMonth() + sent!.getUTCHours() / 6 + (i % 7),
@@ -157,9 +161,26 @@ test('onnx of tables: weekday, month and hour follow from the days of a date', a
     const model = await new Model(few).fit(rows, wanted);
     const found = await model.predict(rows);
     assert.ok(found.every((x, i) => Math.abs(x - wanted[i]!) < 3));
-    const { prediction } = await run(await convert(model, `dates-${Model.name}`), days);
+    const { prediction } = await run(
+      await convert(model, `dates-${Model.name}`),
+      days,
+      Float64Array,
+    );
     near(prediction!, found);
   }
+});
+
+test('onnx of tables: dates without times of day stay float32', async () => {
+  const days = Array.from({ length: 200 }, (_, i) => ({ sent: 18_000 + 3 * i }));
+  const rows = days.map(({ sent }) => ({
+    sent: new Date(sent * 864e5).toISOString().slice(0, 10),
+  }));
+  const model = await new Lasso(few).fit(
+    rows,
+    days.map(({ sent }) => sent % 7),
+  );
+  const { prediction } = await run(await convert(model, 'days'), days);
+  near(prediction!, await model.predict(rows));
 });
 
 test('onnx of tables: numbers, with the links of their losses', async () => {

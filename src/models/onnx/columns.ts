@@ -2,6 +2,7 @@
 // following its schema (like src/anywhere/rows.ts).
 //
 //   number, date, truth   float32; NaN: missing. Dates are days since 1970-01-01, truth values 0 or 1
+//   date with times       float64: float32 days are 2.8 minutes apart
 //   category              text; "" or an unknown text: missing
 //
 // Weekday, month and hour of a date, and the days between two dates, are computed from the dates.
@@ -20,7 +21,7 @@ import {
 } from '../../data/table/schema.ts';
 import { partOfDate } from './dates.ts';
 import { tensor } from './file.ts';
-import type { Graph } from './graph.ts';
+import { types, type Graph } from './graph.ts';
 
 export type ColumnFacts = {
   readonly features: number;
@@ -40,8 +41,22 @@ export type Columns = {
 /** A graph value that holds consecutive feature columns, starting at column `at`. */
 type Piece = { readonly at: number; readonly name: string };
 
+/** What the graph knows of its inputs: the numbers that mean missing, and the names of the float64 inputs. */
+type Inputs = { readonly codes: readonly number[]; readonly doubles: ReadonlySet<string> };
+
 /** Converts truth values to 1 and 0. */
-const asNumbers = ({ node }: Graph, from: string) => node('Cast', [from], { how: { to: 1 } });
+const asNumbers = ({ cast }: Graph, from: string) => cast(from, types.single);
+
+/** True if a column's input is float64, because float32 would lose what the model reads from it. */
+function needsDouble(feature: FeatureColumn, { features }: Schema): boolean {
+  if (feature.kind !== 'date') return false;
+  const parts = features.flatMap(({ part }) => part ?? []);
+  const derived = parts.filter(
+    (part) => part.column === feature.name || (part.of === 'days' && part.since === feature.name),
+  );
+  const hasTimes = derived.some(({ of }) => of === 'hour') || !Number.isInteger(feature.last ?? 0);
+  return hasTimes && derived.length > 0;
+}
 
 /** A category's index, counted from 1; 0 if it is missing or unknown. */
 const categoryOf = (
@@ -58,12 +73,14 @@ const categoryOf = (
 function numberPieces(
   graph: Graph,
   { name, to, mean, missing }: NumberColumn,
-  codes: readonly number[],
+  { codes, doubles }: Inputs,
 ): readonly Piece[] {
   const { node, constant } = graph;
-  let value = name;
+  const isDouble = doubles.has(name);
+  let value = isDouble ? graph.cast(name, types.single) : name;
   for (const code of codes) {
-    value = node('Where', [node('Equal', [value, constant([code])]), constant([NaN]), value]);
+    const isCode = node('Equal', [name, isDouble ? graph.doubles([code]) : constant([code])]);
+    value = node('Where', [isCode, constant([NaN]), value]);
   }
   if (mean === undefined) return [{ at: to, name: value }];
   const gap = node('IsNaN', [value]);
@@ -96,19 +113,20 @@ function codePiece(graph: Graph, feature: CodeColumn): Piece {
 function partPieces(
   graph: Graph,
   feature: FeatureColumn,
-  { column, ...part }: Part,
+  { part: { column, ...part }, doubles }: Pick<Inputs, 'doubles'> & { readonly part: Part },
 ): readonly Piece[] {
   const { node, constant } = graph;
   const { to: at } = feature;
+  const days = (input: string) => (doubles.has(input) ? input : graph.cast(input, types.double));
   if (part.of === 'days') {
-    const name = node('Sub', [column, part.since]);
-    return numberPieces(graph, { ...(feature as NumberColumn), name }, []);
+    const name = graph.cast(node('Sub', [days(column), days(part.since)]), types.single);
+    return numberPieces(graph, { ...(feature as NumberColumn), name }, { codes: [], doubles });
   }
   if (part.of === 'number' || part.of === 'choice') {
     const rule = `cells of the column "${column}" hold several values, which ONNX cannot split`;
     refuse(`${rule}: train without it (--drop), or use perpetuum/anywhere`);
   }
-  const name = partOfDate(graph, column, part.of);
+  const name = partOfDate(graph, days(column), part.of);
   if (feature.kind !== 'category') return [{ at, name }];
   const values = constant(
     feature.categories.map((_, value) => value),
@@ -117,15 +135,12 @@ function partPieces(
   return [{ at, name: asNumbers(graph, node('Equal', [name, values])) }];
 }
 
-function piecesOf(
-  graph: Graph,
-  feature: FeatureColumn,
-  codes: readonly number[],
-): readonly Piece[] {
-  if (feature.part !== undefined) return partPieces(graph, feature, feature.part);
+function piecesOf(graph: Graph, feature: FeatureColumn, inputs: Inputs): readonly Piece[] {
+  if (feature.part !== undefined)
+    return partPieces(graph, feature, { ...inputs, part: feature.part });
   if (feature.kind === 'category') return categoryPieces(graph, feature);
   if (feature.kind === 'code') return [codePiece(graph, feature)];
-  if (feature.kind !== 'words') return numberPieces(graph, feature, codes);
+  if (feature.kind !== 'words') return numberPieces(graph, feature, inputs);
   const rule = `the column "${feature.name}" has texts, whose words ONNX cannot count`;
   refuse(`${rule}: train without it (--drop), or use perpetuum/anywhere`);
 }
@@ -137,9 +152,10 @@ function gapPieces({ node, constant }: Graph, feature: FeatureColumn, rows: stri
   return { at: feature.to, name: node('Add', [none, constant([mean ?? NaN])]) };
 }
 
-const takes = (feature: FeatureColumn) => ({
+const takes = (feature: FeatureColumn, isDouble: boolean) => ({
   name: feature.name,
   type: feature.kind === 'code' ? 'category' : feature.kind,
+  ...(isDouble && { dtype: 'float64' }),
   ...('categories' in feature && { categories: feature.categories }),
   ...('form' in feature && feature.form?.unit !== undefined && { unit: feature.form.unit }),
 });
@@ -153,18 +169,20 @@ export function openColumns(graph: Graph, { features, scale, schema }: ColumnFac
   }
   const given = ownColumns(schema.features).filter((feature) => feature.aside !== true);
   const codes = (schema.missingValues ?? []).map(Number).filter((code) => !Number.isNaN(code));
+  const doubles = new Set(given.filter((feature) => needsDouble(feature, schema)).map(cellName));
+  const numberType = (name: string) => (doubles.has(name) ? 'double' : 'single');
   const pieces = schema.features.flatMap((feature) =>
     feature.aside === true
       ? [gapPieces(graph, feature, given[0]!.name)]
-      : piecesOf(graph, feature, codes),
+      : piecesOf(graph, feature, { codes, doubles }),
   );
   const parts = [...pieces].sort((a, b) => a.at - b.at).map(({ name }) => name);
   return {
     names: given.map(cellName),
     inputs: given.map(({ name, kind }) =>
-      tensor(name, 1, kind === 'category' || kind === 'code' ? 'text' : 'single'),
+      tensor(name, 1, kind === 'category' || kind === 'code' ? 'text' : numberType(name)),
     ),
-    about: given.map(takes),
+    about: given.map((feature) => takes(feature, doubles.has(feature.name))),
     rows: scaled(node('Concat', parts, { how: { axis: 1 } })),
   };
 }

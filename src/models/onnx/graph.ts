@@ -2,7 +2,7 @@
 import { message, packed, type Fields } from './protobuf.ts';
 
 /** Types of tensors, and of attributes. */
-export const types = { single: 1, long: 7, text: 8 } as const;
+export const types = { single: 1, long: 7, text: 8, double: 11 } as const;
 const attributes = { integer: 2, text: 3, singles: 6, integers: 7, texts: 8 } as const;
 
 type Attribute = string | number | readonly string[] | readonly number[] | Float32Array;
@@ -20,6 +20,10 @@ export type Graph = {
   readonly usesTables: boolean;
   /** Adds a constant; returns its name. */
   constant(values: ArrayLike<number>, shape?: readonly number[]): string;
+  /** Adds a float64 constant; returns its name. */
+  doubles(values: readonly number[]): string;
+  /** Converts a value to one of `types`; returns the name of the result. */
+  cast(value: string, type: number): string;
   /** Adds an int64 constant, for shapes; returns its name. */
   sizes(values: readonly number[]): string;
   /** Adds a node; returns the name of its output. */
@@ -52,6 +56,14 @@ export function openGraph(): Graph {
     constants.push(message({ 1: shape, 2: type, 8: own, 9: new Uint8Array(bytes) }));
     return own;
   };
+  const node: Graph['node'] = (operator, inputs, { to = name('value'), how = {} } = {}) => {
+    const isOfTables = tableOperators.has(operator);
+    usesTables ||= isOfTables;
+    const own = Object.entries(how).map(([key, value]) => message({ 1: key, ...valueOf(value) }));
+    const domain = isOfTables && { 7: tableDomain };
+    nodes.push(message({ 1: inputs, 2: to, 4: operator, 5: own, ...domain }));
+    return to;
+  };
   return {
     nodes,
     constants,
@@ -61,13 +73,8 @@ export function openGraph(): Graph {
     constant: (values, shape = [values.length]) =>
       put(types.single, Float32Array.from(values).buffer, shape),
     sizes: (values) => put(types.long, BigInt64Array.from(values, BigInt).buffer, [values.length]),
-    node(operator, inputs, { to = name('value'), how = {} } = {}) {
-      const isOfTables = tableOperators.has(operator);
-      usesTables ||= isOfTables;
-      const own = Object.entries(how).map(([key, value]) => message({ 1: key, ...valueOf(value) }));
-      const domain = isOfTables && { 7: tableDomain };
-      nodes.push(message({ 1: inputs, 2: to, 4: operator, 5: own, ...domain }));
-      return to;
-    },
+    doubles: (values) => put(types.double, Float64Array.from(values).buffer, [values.length]),
+    cast: (value, type) => node('Cast', [value], { how: { to: type } }),
+    node,
   };
 }

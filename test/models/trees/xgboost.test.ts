@@ -10,7 +10,7 @@ import { Boosting, BoostingRegressor, close, load } from '../../../src/index.ts'
 import { runJob } from '../../../src/jobs/run-job.ts';
 import { openWalk } from '../../../src/models/trees/one-row.ts';
 import { neighbour } from '../../../src/models/trees/foreign.ts';
-import type { JsonTree } from '../../../src/models/trees/xgboost/json.ts';
+import { treesIn, type JsonModel, type JsonTree } from '../../../src/models/trees/xgboost/json.ts';
 import { readXgboost } from '../../../src/models/trees/xgboost/read.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { packageFolder } from '../../helpers/command.ts';
@@ -91,6 +91,34 @@ test('xgboost: a split between missing and present values is kept', async () => 
   const walk = openWalk({ ...facts, scale: 1 }, values);
   for (const row of rows.slice(0, 20)) {
     const [there = NaN] = walk([row.size, row.age ?? NaN]);
+    assert.ok(Math.abs(there - model.predictOne(row)) < 1e-4, `${there}, ${model.predictOne(row)}`);
+  }
+});
+
+test('xgboost: the right child follows the left one, also at splits by categories', async () => {
+  const cities = ['Bern', 'Kyiv', 'Oslo', 'Rome'];
+  const rows = Array.from({ length: 200 }, (_, i) => ({ size: i % 23, city: cities[i % 4]! }));
+  const y = rows.map(({ size }, i) => size + [0, 80, 10, 50][i % 4]!);
+  const model = await new BoostingRegressor({ threads: 1, trees: 5, depth: 3 }).fit(rows, y);
+  const [saved, json] = [join(folder, 'cities'), join(folder, 'cities.json')];
+  await model.save(saved);
+  await convert(saved, json);
+  const text = readFileSync(json, 'utf8');
+  const { trees } = treesIn((JSON.parse(text) as JsonModel).learner.gradient_booster);
+  assert.ok(trees.some((tree) => tree.categories_nodes.length > 0));
+  for (const { left_children: left, right_children: right, parents } of trees) {
+    assert.equal(
+      right,
+      left.map((child) => (child < 0 ? -1 : child + 1)),
+    );
+    left.forEach(
+      (child, node) => child < 0 || assert.equal(parents.slice(child, child + 2), [node, node]),
+    );
+  }
+  const { facts, values } = readXgboost(json, text);
+  const walk = openWalk({ ...facts, scale: 1 }, values);
+  for (const row of rows) {
+    const [there = NaN] = walk([row.size, cities.indexOf(row.city)]);
     assert.ok(Math.abs(there - model.predictOne(row)) < 1e-4, `${there}, ${model.predictOne(row)}`);
   }
 });

@@ -35,23 +35,26 @@ function writeTree(
   notes: Float32Array,
   { id, features, share }: Readonly<Record<'id' | 'features' | 'share', number>>,
 ): JsonTree {
-  const all = Array.from({ length: tree.nodes }, (_, node) => node);
   const isLeaf = (node: number) => tree.column(node) < 0;
   const isSet = (node: number) => Number(!isLeaf(node) && tree.has(node, 'category'));
   const parents = new Array<number>(tree.nodes).fill(noParent);
-  for (const node of all) {
+  // The nodes in the file's order. XGBoost sends listed categories right, this library sends them left, and XGBoost
+  // takes the node after the left child for the right one. So the children of such a split change places.
+  const all = Array.from({ length: tree.nodes }, (_, node) => node);
+  for (let node = 0; node < tree.nodes; node++) {
     const child = tree.child(node);
-    if (!isLeaf(node)) parents.fill(node, child, child + 2);
+    if (isSet(node) === 1) [all[child], all[child + 1]] = [child + 1, child];
   }
+  all.forEach((node, position) => {
+    if (!isLeaf(node)) parents.fill(position, tree.child(node), tree.child(node) + 2);
+  });
   if (all.some((node) => !isLeaf(node) && tree.has(node, 'zeroMissing'))) {
     const rule = 'the model treats 0 as missing, which an XGBoost model file cannot express';
     throw new SystemError('ERR_CONFIG', `${rule}: predict with perpetuum instead`);
   }
-  // XGBoost sends listed categories right, this library sends them left: the children are swapped.
-  const sets = all.filter(isSet);
-  const right = sets.map((node) => categoriesOf(tree, node));
-  const childOf = (node: number, side: number) =>
-    isLeaf(node) ? -1 : tree.child(node) + (side ^ isSet(node));
+  const sets = all.flatMap((node, position) => (isSet(node) === 1 ? [position] : []));
+  const right = sets.map((position) => categoriesOf(tree, all[position]!));
+  const childOf = (node: number, side: number) => (isLeaf(node) ? -1 : tree.child(node) + side);
   const condition = (node: number) => {
     if (isSet(node)) return 0;
     const value = tree.value(node);
