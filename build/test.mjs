@@ -132,6 +132,8 @@ const checks = [
     [
       tool('typescript/bin/tsc'),
       '-b',
+      'test',
+      'src/judging/page',
       'src/watch/page',
       'src/profile/page',
       'src/anywhere/page',

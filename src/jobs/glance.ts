@@ -1,4 +1,5 @@
 // A preview of predictions for the terminal: the few rows most likely to be in the class of interest.
+import { lastItem } from '../base/assert.ts';
 import { percent } from '../judging/words.ts';
 import { chanceName } from '../judging/wanted.ts';
 import { isTotalName } from '../data/probe/below.ts';
@@ -69,7 +70,7 @@ export function openGlance(most: number, { facts }: Pick<TrainedModel, 'facts'>)
       head = { columns: [...(names?.columns ?? ['row']), ...columns], ...(by && { by }) };
       for (let row = 0; row < rows; row++) {
         const own = chance(row);
-        if (kept.length === most && own <= kept.at(-1).chance) continue;
+        if (kept.length === most && own <= lastItem(kept).chance) continue;
         const named = names?.of(row) ?? [String(first + row + 1)];
         // Skips a totals line below the table: it gets a prediction, but is not a real row.
         if (named.some(isTotalName)) continue;

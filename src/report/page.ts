@@ -1,4 +1,5 @@
 // The report as one HTML file without external parts: it can be sent, archived and printed.
+import { lastItem } from '../base/assert.ts';
 import { lineKey } from '../base/chart/frame.ts';
 import { shellText } from '../base/format.ts';
 import { pageFile } from '../base/page/document.ts';
@@ -55,8 +56,8 @@ function commandOf({ args }: Run): string {
   const parts = words.reduce<string[][]>(
     (all, word) => {
       const isNext = word.startsWith('--') && word !== '--';
-      if (isNext || all.at(-1).at(-1) === '--') all.push([word]);
-      else all.at(-1).push(word);
+      if (isNext || lastItem(all).at(-1) === '--') all.push([word]);
+      else lastItem(all).push(word);
       return all;
     },
     [['perpetuum']],

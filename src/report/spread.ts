@@ -1,4 +1,5 @@
 // Combines the results of several seeds: their median and range.
+import { lastItem } from '../base/assert.ts';
 
 export type Spread = { readonly low: number; readonly middle: number; readonly high: number };
 
@@ -7,7 +8,7 @@ export function spreadOf(values: readonly number[]): Spread {
   const sorted = [...values].sort((a, b) => a - b);
   const half = (sorted.length - 1) / 2;
   const middle = (sorted[Math.floor(half)]! + sorted[Math.ceil(half)]!) / 2;
-  return { low: sorted[0]!, middle, high: sorted.at(-1) };
+  return { low: sorted[0]!, middle, high: lastItem(sorted) };
 }
 
 /** `0.57 (0.53 to 0.60)`, or only the median if all are equal. */

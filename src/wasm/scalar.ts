@@ -4,6 +4,7 @@
 //   v128.load     local.get $at  f32.load            local.set $a0
 //                 local.get $at  f32.load offset=4   local.set $a1 …
 //   f32x4.add     local.get $a0  local.get $b0  f32.add  local.set $c0 …
+import { lastItem } from '../base/assert.ts';
 import { reachedFrom } from './sites.ts';
 import { signed } from './bytes.ts';
 import { NoScalarForm, Writer, lanesOf, type Shape, type Vector, type Votes } from './lanes.ts';
@@ -122,7 +123,7 @@ class Lowering {
     if (name === 'end' && this.#dead! > 0) this.#dead! -= 1;
     else if (name === 'end' || (name === 'else' && this.#dead === 0)) {
       this.#dead = undefined;
-      this.#stack.length = this.#blocks.at(-1).height;
+      this.#stack.length = lastItem(this.#blocks).height;
       return true;
     } else if (name === 'block' || name === 'loop' || name === 'if') this.#dead! += 1;
     return false;
@@ -183,7 +184,7 @@ class Lowering {
 
   /** Handles `end` and `else`. After unreachable code there is no value to store. */
   #close(instruction: Instruction): void {
-    const { height, gives, landing } = this.#blocks.at(-1);
+    const { height, gives, landing } = lastItem(this.#blocks);
     const value = this.#stack.at(-1);
     if (landing && this.#stack.length > height) this.#write(value as Vector, landing);
     this.#stack.length = height;
@@ -196,7 +197,7 @@ class Lowering {
 
   /** Before a branch to the end of a block that returns a vector, copies that vector to the block's `landing`. */
   #carry(depth: number): void {
-    const { landing, isLoop } = this.#blocks.at(-1 - depth);
+    const { landing, isLoop } = lastItem(this.#blocks, depth);
     if (landing && !isLoop) this.#write(this.#stack.at(-1) as Vector, landing);
   }
 

@@ -5,6 +5,7 @@
 import { statSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { dirname, isAbsolute, join } from 'node:path';
+import { lastItem } from '../../base/assert.ts';
 import { attempt } from '../../base/attempt.ts';
 import { refuse, SystemError } from '../../base/errors.ts';
 import { headOf } from '../bytes.ts';
@@ -42,7 +43,7 @@ async function finderIn(folder: string): Promise<Find> {
     whole.set(file.name, [file]);
     const parts = file.name.split('/');
     const ends = parts.map((_, i) => parts.slice(i).join('/'));
-    for (const name of [...ends, parts.at(-1).replace(imageName, '')]) {
+    for (const name of [...ends, lastItem(parts).replace(imageName, '')]) {
       const alike = known.get(name);
       if (alike === undefined) known.set(name, [file]);
       else alike.push(file);

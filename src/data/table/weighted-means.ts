@@ -1,4 +1,5 @@
 // Column means, optionally weighted by row. They fill in missing cells.
+import { lastItem } from '../../base/assert.ts';
 import type { Samples } from '../dataset.ts';
 import type { Session } from '../load/session.ts';
 import { ofOwnRows } from '../load/shares.ts';
@@ -108,5 +109,5 @@ export async function withMeans(
   const weight = features.find((feature) => feature.at === weights)?.to;
   if (weight === undefined) return schema;
   const sums = await weightedSums(session, rows, weight);
-  return meansOf(schema, ({ to }) => sums[2 * to]! / (sums.at(-1) - sums[2 * to + 1]!));
+  return meansOf(schema, ({ to }) => sums[2 * to]! / (lastItem(sums) - sums[2 * to + 1]!));
 }

@@ -1,4 +1,5 @@
 // Evaluates a network for one row in the caller's thread; src/models/nets/pass.ts does the same for many rows.
+import { lastItem } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Tensors } from '../../data/tensors.ts';
 import type { Activation, Layer } from './network.ts';
@@ -94,7 +95,7 @@ export function openNet(
       made.push(sums.map((z, i) => bends[layer.activation](z + (beside?.[i] ?? 0))));
       if (l === code) return [...made[l]!];
     }
-    const found = [...made.at(-1)];
+    const found = [...lastItem(made)];
     if (task === 'regression') return [mean + deviation * found[0]!];
     return outputs === 1 ? [0, ...found] : found;
   };

@@ -5,6 +5,7 @@
 //
 // ONNX has images as [N, channels, height, width]: inputs are transposed to this order, and transposed back before
 // dense layers.
+import { lastItem } from '../../base/assert.ts';
 import type { Layer } from './network.ts';
 import { codeLayer, netIn, numbersOf, type NetFacts } from './stored.ts';
 import { tensor, writeFile } from '../onnx/file.ts';
@@ -114,7 +115,7 @@ function writeLayers(graph: Graph, facts: NetFacts, find: (name: string) => NetT
     if (plus !== undefined) name = node('Add', [name, made[plus]!.name]);
     made.push({ name: bend(graph, activation, name), isImage });
   }
-  finish(graph, facts, asRows(graph, made.at(-1)));
+  finish(graph, facts, asRows(graph, lastItem(made)));
 }
 
 export function writeOnnx(

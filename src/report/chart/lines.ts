@@ -1,4 +1,5 @@
 // A chart of curves over time, clocks or updates: the median of several seeds as a line, and a band around them all.
+import { lastItem } from '../../base/assert.ts';
 import { element, framed, plotOf, textAt, type Axis } from '../../base/chart/frame.ts';
 import type { Point as Place } from '../../base/chart/frame.ts';
 import type { Chart, Look } from '../figure.ts';
@@ -46,7 +47,7 @@ export function lineChart({ id, series, level, ...axes }: Lines): Chart {
     const left = points.findIndex(({ middle }) => middle >= y.scale.to) + 1;
     const seen = points.slice(0, diverged && left > 0 ? left : undefined);
     const middles = seen.map((point): Place => [point.x, point.middle]);
-    const cross = diverged ? crossAt(plot.placeOf(middles.at(-1)), look) : '';
+    const cross = diverged ? crossAt(plot.placeOf(lastItem(middles)), look) : '';
     return {
       band: plot.path(`band look${look}`, [...upper, ...lower.reverse()], true),
       line: plot.path(`line look${look}`, middles) + cross,

@@ -1,5 +1,6 @@
 // Training time against the number of hosts. The hosts are simulated, so there can be many, with real data and
 // updates (Ho et al. 2013).
+import { lastItem } from '../../base/assert.ts';
 import { lineChart, type Series } from '../chart/lines.ts';
 import { logarithmic } from '../../base/chart/scale.ts';
 import { seedsText, words, type Drawn, type Extent, type Figure, type Look } from '../figure.ts';
@@ -57,7 +58,7 @@ function draw(extent: Extent, results: Results): Drawn {
     const [bsp, essp] = own.map(({ runs }) => spreadOf(runs.map(({ points }) => points.at(-1)!.y)));
     return { bsp: bsp!, essp: essp! };
   });
-  const most = sizes.at(-1);
+  const most = lastItem(sizes);
   const text = (value: number) => value.toFixed(1);
   const perfect: Series = {
     name: 'perfect',

@@ -1,4 +1,5 @@
 // The objective against time, with and without killed hosts. Both runs should end with the same model.
+import { lastItem } from '../../base/assert.ts';
 import { lineChart } from '../chart/lines.ts';
 import { linear } from '../../base/chart/scale.ts';
 import { words, type Drawn, type Extent, type Figure, type Look } from '../figure.ts';
@@ -27,7 +28,7 @@ function draw(extent: Extent, results: Results): Drawn {
     return { name: names[i]!, look: i as Look, runs: [{ points }], points, done: doneOf(lines) };
   });
   const [calm, hit] = runs.map(({ done }) => done);
-  const [calmEnd, hitEnd] = runs.map(({ points }) => points.at(-1).x);
+  const [calmEnd, hitEnd] = runs.map(({ points }) => lastItem(points).x);
   const isShown = calm!.modelHash === hit!.modelHash;
   const all = runs.flatMap(({ points }) => points);
   const [xs, ys] = [all.map(({ x }) => x), all.map(({ y }) => y)];

@@ -1,5 +1,6 @@
 // Speed-up of training on all cores of this machine. The baselines are probes that only compute or only read memory,
 // because threads share hardware and cannot reach a linear speed-up.
+import { lastItem } from '../../base/assert.ts';
 import { barChart } from '../chart/bars.ts';
 import { seedsText, words, type Datum, type Drawn, type Extent, type Figure } from '../figure.ts';
 import { doneOf, type Results, type Run } from '../run.ts';
@@ -60,7 +61,7 @@ function draw(extent: Extent, results: Results): Drawn {
   const missing = (own: readonly unknown[]) => own.map(() => undefined);
   return {
     finding:
-      `${threads} threads train ${text(worst!.middle)} to ${text(others.at(-1).middle)} times as fast as one; ` +
+      `${threads} threads train ${text(worst!.middle)} to ${text(lastItem(others).middle)} times as fast as one; ` +
       `computing alone they are ${text(computing.middle)} times as fast`,
     detail:
       `Times as fast as on one thread: ${each.join(', ')}.` +

@@ -1,5 +1,6 @@
 // Topic sampling with a rotation schedule (Lee et al. 2014). Many parts are sampled in parallel, each with a stale copy
 // of the topic totals. With one part the sampler is exact.
+import { lastItem } from '../../base/assert.ts';
 import { lineChart, type Series } from '../chart/lines.ts';
 import { linear, logarithmic } from '../../base/chart/scale.ts';
 import { seedsText, words, type Drawn, type Extent, type Figure } from '../figure.ts';
@@ -56,7 +57,7 @@ function draw(extent: Extent, results: Results): Drawn {
     .slice(1)
     .flatMap(({ runs }) => runs.flatMap(({ points }) => points.slice(-5).map(({ y }) => y)));
   const apart = Math.max(...ends.map((end) => Math.abs(end.middle / ends[0]!.middle - 1)));
-  const [one, many] = [ends[0], ends.at(-1)];
+  const [one, many] = [ends[0], lastItem(ends)];
   const text = (value: number) => value.toFixed(2).replace('-', '−');
   // Scale the y axis without the first fifth of the passes: its steep rise would make all curves look the same.
   const likelihoods = models

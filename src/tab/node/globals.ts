@@ -2,8 +2,6 @@
 export { Buffer } from 'buffer';
 
 type Soon = (call: () => void) => void;
-type Page = { readonly setImmediate?: Soon; readonly console: { warn(text: unknown): void } };
-const page = globalThis as unknown as Page;
 
 /** Emulates `setImmediate` with a MessageChannel: a message arrives after pending events, but sooner than a timer. */
 function byMessages(): Soon {
@@ -18,14 +16,15 @@ function byMessages(): Soon {
 }
 
 /** Environments that have `setImmediate`, such as servers that render pages, keep theirs. */
-export const setImmediate: Soon = page.setImmediate ?? byMessages();
+export const setImmediate: Soon =
+  'setImmediate' in globalThis ? globalThis.setImmediate : byMessages();
 
 const nothing = () => undefined;
 
 export const process = {
   platform: 'browser',
   pid: 1,
-  emitWarning: (warning: string | Error) => page.console.warn(warning),
+  emitWarning: (warning: string | Error) => console.warn(warning),
   resourceUsage: () => ({ maxRSS: 0 }),
   once: nothing,
   off: nothing,

@@ -2,14 +2,9 @@
 import type { Answer, Task } from './messages.ts';
 import { learnFrom } from './train.ts';
 
-type Scope = {
-  postMessage(answer: Answer): void;
-  addEventListener(kind: 'message', listener: (event: { readonly data: Task }) => void): void;
-};
-const scope = globalThis as unknown as Scope;
-const tell = (answer: Answer) => scope.postMessage(answer);
+const tell = (answer: Answer) => self.postMessage(answer);
 
-scope.addEventListener('message', ({ data }) => {
+self.addEventListener('message', ({ data }: MessageEvent<Task>) => {
   learnFrom(data, tell).then(
     (outcome) => tell({ kind: 'done', outcome }),
     (error: Error) => tell({ kind: 'failed', message: error.message }),

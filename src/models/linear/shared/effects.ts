@@ -1,4 +1,5 @@
 // How each column of a linear model affects the score: for a typical change of the column, and for each of its values.
+import { lastItem } from '../../../base/assert.ts';
 import type { FeatureColumn } from '../../../data/table/schema.ts';
 import { normalWidth } from '../../../judging/margins.ts';
 import type { Effects, Point } from '../../explain/explanation.ts';
@@ -37,7 +38,7 @@ function changeOf(feature: FeatureColumn | undefined, { mean, deviation }: Momen
 /** The columns with the highest and the lowest weight. */
 function endsOf({ weightOf }: Opened, columns: readonly number[]) {
   const order = columns.toSorted((a, b) => weightOf(b) - weightOf(a));
-  return [order[0]!, order.at(-1)] as const;
+  return [order[0]!, lastItem(order)] as const;
 }
 
 /** Margin of error of a sum of columns times their weights; undefined if the errors of the weights are unknown. */

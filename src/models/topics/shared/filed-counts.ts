@@ -1,5 +1,6 @@
 // Reads topic counts from a saved model's files on demand, because they may not fit into memory. Callers read a range
 // of words or documents, or iterate over all of them in parts.
+import { lastItem } from '../../../base/assert.ts';
 import { limits } from '../../../base/limits.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { openRows, type FiledTensor } from '../../contract/filed-rows.ts';
@@ -37,7 +38,7 @@ export function openCounts(
   /** Reads the counts of consecutive words or documents, starting at `first`. `places` are their entry offsets. */
   const countsAt = (first: number, places: Int32Array): TopicCounts => {
     const before = places[0]!;
-    const rows = { first: before, last: places.at(-1) };
+    const rows = { first: before, last: lastItem(places) };
     return { first, starts: places.map((place) => place - before), ...entries(rows) };
   };
   return {
