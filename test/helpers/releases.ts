@@ -1,4 +1,4 @@
-// The files that releases have stored, in test/testdata/releases/COMMIT.
+// The files that releases have stored, in a folder of test/testdata/releases each.
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageFolder } from './command.ts';
