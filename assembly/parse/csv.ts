@@ -39,13 +39,14 @@ function skipText(p: usize, delimiter: u32): usize {
  *
  *   x         rows × stride f32: the first `keep` features, then zeros
  *   target    rows × i32: index of the label; if numeric = 1, rows × f32: the label's value
+ *   exact     optional, rows × f64: the values of numeric labels before they are rounded
  *   numeric   2: labels are indexed as for 0, but each must be a decimal number
  *   notes     (in the state) 1 if a feature has a leading zero, as in 01234
  */
 export function parse_csv(
   text: usize, end: usize, state: usize, delimiter: i32, columns: i32, labelColumn: i32, keep: i32,
   stride: i32, rowsMax: i32, labelsMax: i32, labelBytesMax: i32, labels: usize, numeric: i32,
-  target: usize, x: usize,
+  target: usize, x: usize, exact: usize,
 ): i32 {
   const separator = i8x16.splat(<i8>delimiter);
   let p = text, line = 0, rows = 0, bytesOnly = 1, codes: u32 = -1;
@@ -93,6 +94,7 @@ export function parse_csv(
           const label = <f32>load<f64>(state, NUMBER);
           if (!fits(label)) return refuse(state, LARGE_NUMBER, at, line, field);
           store<f32>(place, label);
+          if (exact != 0) store<f64>(exact + (<usize>rows << 3), load<f64>(state, NUMBER));
         }
         if (
           numeric != 1 &&

@@ -94,11 +94,12 @@ function secondPlace(p: usize, i: i32): usize {
  *               error unless `bare` is set. It then gets −1 as an i32, which is NaN as an f32
  *   rowStart    rows + 1
  *   queries     optional, rows × 2 u32: start and end of the group in `qid:group`, or 0 if the line has no qid
+ *   exact       optional, rows × f64: the values of numeric labels before they are rounded
  */
 export function parse_libsvm(
   text: usize, end: usize, state: usize, base: i32, columns: i32, indexMax: i32, rowsMax: i32,
   entriesMax: i32, labelsMax: i32, labelBytesMax: i32, labels: usize, labelling: i32, bare: i32,
-  target: usize, rowStart: usize, index: usize, value: usize, queries: usize,
+  target: usize, rowStart: usize, index: usize, value: usize, queries: usize, exact: usize,
 ): i32 {
   let p = text, line = 0, rows = 0, n = 0, dropped = 0, notes = 0;
   let lowest = i32.MAX_VALUE, highest = -1;
@@ -121,6 +122,7 @@ export function parse_libsvm(
     if (queries != 0) store<u64>(query, 0);
     p = readLabel(p, state, labelling & 1, line);
     if (p == 0) return load<i32>(state);
+    if (exact != 0) store<f64>(exact + (<usize>rows << 3), p == start ? NaN : load<f64>(state, NUMBER));
     if (p == start) {
       if (bare == 0) return refuse(state, NO_LABEL, p, line, 0);
       if (labelling != 2) notes |= UNLABELLED;

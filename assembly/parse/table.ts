@@ -256,11 +256,14 @@ function valueOf(
  *   gaps       what happens to rows with other missing cells
  *   records    number of records in the plan
  *   ids        rowsMax × 2 u32: start and end of each row's id; followed by the same for its group
+ *   exact      `exactCount` arrays of rowsMax × f64, for labels before they are rounded: the numeric label, or the
+ *              output columns from `exactFrom` on, which are several targets
  */
 export function table_encode(
   text: usize, end: usize, state: usize, delimiter: i32, comment: i32, columns: i32, records: i32, plan: usize,
   table: usize, thread: i32, stride: i32, labelled: i32, gaps: i32, rowsMax: i32, entriesMax: i32, labelsMax: i32, labelBytesMax: i32,
   labels: usize, tallies: usize, target: usize, rowStart: usize, index: usize, x: usize, ids: usize,
+  exact: usize, exactFrom: i32, exactCount: i32,
 ): i32 {
   let p = text, line = 0, rows = 0, n = 0, bytesOnly = 1, unlabelled = 0, gapped = 0;
   store<i64>(state, 0, FOUND);
@@ -288,6 +291,7 @@ export function table_encode(
       v128.store(cells, i64x2.splat(0));
     }
     store<i32>(place, -1);
+    for (let t = 0; t < exactCount; t++) store<f64>(exact + (<usize>(t * rowsMax + rows) << 3), NaN);
     const id = ids + (<usize>rows << 3), group = id + (<usize>rowsMax << 3);
     store<u64>(id, 0);
     store<u64>(group, 0);
@@ -408,8 +412,12 @@ export function table_encode(
         }
         if (operation == AS_NUMBER_LABEL) {
           store<f32>(place, <f32>value);
+          if (exactCount != 0) store<f64>(exact + (<usize>rows << 3), value);
           if (filled) hasLabel = true;
           continue;
+        }
+        if (<u32>(out - exactFrom) < <u32>exactCount) {
+          store<f64>(exact + (<usize>((out - exactFrom) * rowsMax + rows) << 3), value);
         }
         const v = <f32>value;
         if (bytesOnly != 0 && !(v >= 0 && v <= 255 && v == <f32><i32>v)) bytesOnly = 0;

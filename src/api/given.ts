@@ -22,6 +22,7 @@ import { checkData, checkNamed, isRows, placeRows, type AnyRow, type RowsOptions
 import { threadsOfProgram } from './shared-hosts.ts';
 import { writeTable, type Table, type TableText } from './table-text.ts';
 import type { LoadedSamples } from '../data/load/sample-options.ts';
+import { placeExactLabels } from '../data/exact-labels.ts';
 
 export type Given = {
   readonly X: Numbers | readonly AnyRow[];
@@ -52,13 +53,13 @@ export type Placed = {
 type Prepared = {
   readonly X: Numbers;
   /** Class indices, or numbers to predict; undefined if unknown. */
-  readonly targets: Int32Array | Float32Array | undefined;
+  readonly targets: Int32Array | Float64Array | undefined;
   readonly classes: readonly AnyLabel[];
   readonly notes: readonly string[];
   /** For several targets: the classes and the values of each. */
   readonly several?: readonly (Pick<Prepared, 'classes'> & {
     readonly name: string;
-    readonly values: Int32Array | Float32Array;
+    readonly values: Int32Array | Float64Array;
   })[];
 };
 
@@ -82,7 +83,7 @@ function prepareTargets(
       checkLabel(list[row], row, labels);
       return list[row];
     });
-    if (labels === 'number') return { name, classes: [], values: Float32Array.from(own, Number) };
+    if (labels === 'number') return { name, classes: [], values: Float64Array.from(own, Number) };
     const { classes, targets: values } = numberLabels(own);
     return { name, classes, values };
   });
@@ -103,7 +104,7 @@ function prepareNumbers({ X, y, targets: lists }: Given, { labels, like }: How):
     throw configError('y must have the labels of rows of numbers', `"${y}"`);
   const known = labelled(matrix, y, labels);
   if (labels === 'number')
-    return { ...known, targets: Float32Array.from(known.y, Number), classes };
+    return { ...known, targets: Float64Array.from(known.y, Number), classes };
   if (like === undefined) return { ...known, ...numberLabels(known.y) };
   const number = new Map(like.classes.map((label, index) => [label, index]));
   const targets = Int32Array.from(known.y, (label) => number.get(String(label)) ?? -1);
@@ -114,17 +115,18 @@ function placeNumbers({ host: { arena } }: Session, prepared: Prepared, { labels
   const { X, targets, classes, notes, several } = prepared;
   const read = { notes, warnings: [] };
   const isNumber = labels === 'number' && several === undefined;
-  const none = isNumber ? new Float32Array(rowsOf(X)) : new Int32Array(rowsOf(X)).fill(-1);
+  const none = isNumber ? new Float64Array(rowsOf(X)) : new Int32Array(rowsOf(X)).fill(-1);
   const names = isNumber ? [] : classes.map(String);
   const data = placeMatrix(arena, X, targets ?? none, names);
   if (several === undefined) {
     return { data: targets === undefined ? { ...data, unlabelled: true } : data, read, classes };
   }
   const placed = several.map(({ name, values, classes: own }, at): Target => {
-    const place = arena.allocate(values.byteLength + 16);
+    const place = arena.allocate(values.length * 4 + 16);
     const isClass = values instanceof Int32Array;
     (isClass ? arena.i32 : arena.f32).set(values, place / 4);
-    return { name, at, labels: isClass ? 'class' : 'number', classes: own.map(String), place };
+    const exact = !isClass && { exact: placeExactLabels(arena, values) };
+    return { name, at, labels: isClass ? 'class' : 'number', classes: own.map(String), place, ...exact };
   });
   return { data: { ...data, labels: 'none', targets: placed }, read, classes };
 }

@@ -3,6 +3,7 @@ import { configError } from '../base/errors.ts';
 import type { SampleBlock, Samples } from '../data/dataset.ts';
 import { align } from '../memory/address.ts';
 import type { Arena } from '../memory/arena.ts';
+import { placeExactLabels } from '../data/exact-labels.ts';
 
 /** n rows of d numbers. */
 export type Matrix = readonly ArrayLike<number>[];
@@ -144,11 +145,11 @@ function placeSparse(arena: Arena, X: SparseMatrix) {
   return { storage: 'csr' as const, stride: 0, nonzeros: X.index.length, block };
 }
 
-/** Copies X into the arena. `targets`: class indices (i32, −1 for no label), or the numbers to predict (f32). */
+/** Copies X into the arena. `targets`: class indices (i32, −1 for no label), or the numbers to predict. */
 export function placeMatrix(
   arena: Arena,
   X: Numbers,
-  targets: Int32Array | Float32Array,
+  targets: Int32Array | Float64Array,
   classes: readonly string[],
 ): Samples {
   const rows = rowsOf(X);
@@ -156,7 +157,7 @@ export function placeMatrix(
   if (!(rows > 0 && columns > 0)) {
     throw configError('X must have rows and columns', `${rows} × ${columns}`);
   }
-  const isNumber = targets instanceof Float32Array;
+  const isNumber = targets instanceof Float64Array;
   const target = arena.allocate(rows * 4);
   (isNumber ? arena.f32 : arena.i32).set(targets, target / 4);
   const { block, ...shape } = isSparse(X)
@@ -175,6 +176,6 @@ export function placeMatrix(
     first: 0,
     ...shape,
     columnNames: [],
-    blocks: [{ ...empty, ...block }],
+    blocks: [{ ...empty, ...block, ...(isNumber && { exact: placeExactLabels(arena, targets) }) }],
   };
 }

@@ -46,6 +46,8 @@ export type Target = Omit<LabelChoice, 'isGuessed'> & {
   readonly wanted?: string;
   /** Offset of the target's values for this host's rows, block after block. Encoded like `SampleBlock.target`. */
   readonly place: number;
+  /** The same for `SampleBlock.exact`. */
+  readonly exact?: number;
 };
 
 /** Byte offsets into the shared memory. Offsets that the storage does not use are 0. */
@@ -57,6 +59,8 @@ export type SampleBlock = {
    * label that the training data lacks.
    */
   readonly target: number;
+  /** Numeric labels as given, an f64 for each row. Absent if `target` has all their digits. */
+  readonly exact?: number;
   readonly x: number;
   readonly rowStart: number;
   readonly index: number;

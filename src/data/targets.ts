@@ -18,26 +18,30 @@ export function schemaFor({ targets = [], ...schema }: Schema, name: string): Sc
   };
 }
 
-/** Copies of the blocks whose `target` offsets point into one contiguous array at `place`. */
-export function labelledAt(blocks: Samples['blocks'], place: number): Samples['blocks'] {
-  let next = place;
-  return blocks.map((block) => {
-    const own = { ...block, target: next };
-    next += 4 * block.rows;
-    return own;
+/** Copies of the blocks whose labels are one contiguous array at `place`, and in f64 at `exact`. */
+export function labelledAt(
+  blocks: Samples['blocks'],
+  place: number,
+  exact?: number,
+): Samples['blocks'] {
+  let row = 0;
+  return blocks.map(({ exact: _, ...block }) => {
+    const labels = { target: place + 4 * row, ...(exact !== undefined && { exact: exact + 8 * row }) };
+    row += block.rows;
+    return { ...block, ...labels };
   });
 }
 
 /** The rows with one of the targets as the label. */
 export function withTarget({ targets: _, ...data }: Samples, target: Target): Samples {
-  const { classes, wanted, place, ...label } = target;
+  const { classes, wanted, place, exact, ...label } = target;
   return {
     ...data,
     labels: label.labels,
     label: { ...label, isGuessed: false },
     classes,
     ...(wanted !== undefined && { wanted }),
-    blocks: labelledAt(data.blocks, place),
+    blocks: labelledAt(data.blocks, place, exact),
     ...(data.schema && { schema: schemaFor(data.schema, target.name) }),
   };
 }

@@ -15,7 +15,8 @@ import {
   evaluateModel,
   openJudge,
   predictRows,
-  truthOf,
+  readTrueLabels,
+  type TrueLabels,
   type Judged,
   type TargetEvaluation,
 } from '../models/contract/evaluate.ts';
@@ -35,7 +36,7 @@ type Tried = Omit<Unseen, 'from' | 'files' | 'learntFrom'> & { readonly folds: n
 /** One target's predictions for one fold, in batches, and the true values. */
 type Part = {
   readonly predictions: readonly Predictions[];
-  readonly truth: Int32Array | Float32Array;
+  readonly truth: TrueLabels;
 };
 
 type Trial = {
@@ -194,7 +195,7 @@ export async function tryTraining(session: Session, trial: Trial): Promise<Tried
       const found = await predictAll(quiet, model, trained, rows);
       return found?.map((predictions, t): Part => {
         const target = rows.targets?.[t];
-        const truth = truthOf(arena, target === undefined ? rows : withTarget(rows, target));
+        const truth = readTrueLabels(arena, target === undefined ? rows : withTarget(rows, target));
         return { predictions, truth };
       });
     });
@@ -252,9 +253,9 @@ const rowsIn = (found: Predictions): number => {
   return found.kind === 'numbers' ? found.values.length : 0;
 };
 
-function joinTruth(parts: readonly (Int32Array | Float32Array)[]): Int32Array | Float32Array {
-  const numbers = parts.filter((part) => part instanceof Float32Array);
-  if (numbers.length > 0) return joined(numbers, Float32Array);
+function joinTruth(parts: readonly TrueLabels[]): TrueLabels {
+  const numbers = parts.filter((part) => part instanceof Float64Array);
+  if (numbers.length > 0) return joined(numbers, Float64Array);
   return joined(
     parts.filter((part) => part instanceof Int32Array),
     Int32Array,
@@ -265,7 +266,7 @@ function joinTruth(parts: readonly (Int32Array | Float32Array)[]): Int32Array | 
 function pointFor(parts: readonly Part[], wish: Wish): OperatingPoint {
   const predictions = joinPredictions(parts.flatMap((part) => part.predictions));
   const truth = joinTruth(parts.map((part) => part.truth));
-  if (predictions?.kind !== 'classes' || truth instanceof Float32Array) {
+  if (predictions?.kind !== 'classes' || !(truth instanceof Int32Array)) {
     throw new SystemError('ERR_CONFIG', '--threshold and --cost decide between two classes');
   }
   if (predictions.probabilities === undefined) {

@@ -8,7 +8,7 @@ import type { FeatureColumn } from '../data/table/schema.ts';
 import { isWorse, stepsInOrder, tellEachOther } from '../judging/other-rows.ts';
 import type { Report } from '../judging/report.ts';
 import type { Arena } from '../memory/arena.ts';
-import { truthOf } from '../models/contract/evaluate.ts';
+import { readTrueLabels } from '../models/contract/evaluate.ts';
 import type { Model, Session, TrainRequest } from '../models/contract/model.ts';
 import { categoriesOf, copiesIn, firstCopies, type Copies, type Grouping } from './row-groups.ts';
 import { columnOf } from '../models/subset.ts';
@@ -41,7 +41,7 @@ function findTime(arena: Arena, data: Samples): Found | undefined {
 
 /** Finds the first column whose categories predict the label. For an id column, a weak prediction is enough. */
 function findGroup(arena: Arena, data: Samples): Found | undefined {
-  const labels = truthOf(arena, data);
+  const labels = readTrueLabels(arena, data);
   for (const feature of featuresOf(data)) {
     if (feature.kind !== 'category' && feature.kind !== 'code') continue;
     const groups = categoriesOf(arena, data, feature);

@@ -2,7 +2,7 @@
 import type { SampleBlock, Samples } from '../data/dataset.ts';
 import type { CategoryColumn, CodeColumn } from '../data/table/schema.ts';
 import type { Arena } from '../memory/arena.ts';
-import { truthOf } from '../models/contract/evaluate.ts';
+import { readTrueLabels } from '../models/contract/evaluate.ts';
 
 /** A column whose categories group the rows. */
 export type Grouping = CategoryColumn | CodeColumn;
@@ -126,7 +126,7 @@ export type Copies = { same: number; other: number };
 
 /** Maps each row to the first row with the same cells, which may be the row itself. Also counts the duplicates. */
 export function firstCopies(arena: Arena, data: Samples) {
-  const labels = truthOf(arena, data);
+  const labels = readTrueLabels(arena, data);
   const first = new Map<number, number>();
   const copies: Copies = { same: 0, other: 0 };
   const groups = Int32Array.from(keysOf(arena, data), (key, row) => {
@@ -140,7 +140,7 @@ export function firstCopies(arena: Arena, data: Samples) {
 
 /** Number of rows of `data` that have an equal row in `learnt`, and the number to expect by chance. */
 export function copiesIn(arena: Arena, data: Samples, learnt: Samples) {
-  const labels = truthOf(arena, learnt);
+  const labels = readTrueLabels(arena, learnt);
   const known = new Map<number, { readonly label: number; rows: number }>();
   keysOf(arena, learnt).forEach((key, row) => {
     const own = known.get(key) ?? { label: labels[row]!, rows: 0 };
@@ -150,7 +150,7 @@ export function copiesIn(arena: Arena, data: Samples, learnt: Samples) {
   let twins = 0;
   for (const { rows } of known.values()) twins += rows > 1 ? rows : 0;
   const copies: Copies = { same: 0, other: 0 };
-  const truth = truthOf(arena, data);
+  const truth = readTrueLabels(arena, data);
   keysOf(arena, data).forEach((key, row) => {
     const own = known.get(key);
     if (own !== undefined) copies[own.label === truth[row] ? 'same' : 'other'] += 1;

@@ -47,7 +47,7 @@ function errorByOthers(labels: ArrayLike<number>, row: number, group: Others, is
 /** True if rows of a group tend to share their label, as a patient's rows do. A model may then memorise the groups. */
 export function tellEachOther(
   groups: Int32Array,
-  labels: Int32Array | Float32Array,
+  labels: Int32Array | Float32Array | Float64Array,
   by: keyof typeof leftMax = 'category',
 ): boolean {
   const isClass = labels instanceof Int32Array;

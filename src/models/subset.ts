@@ -5,6 +5,7 @@ import type { RowFacts } from '../judging/splits.ts';
 import type { Arena } from '../memory/arena.ts';
 import { rangeOf } from '../base/ranges.ts';
 import { truthOf } from './contract/evaluate.ts';
+import { placeExactLabels, readExactLabels } from '../data/exact-labels.ts';
 
 /** Finds the block of each row, and the row's index in that block. */
 function* placesOf<Block>(
@@ -117,6 +118,16 @@ function takeEntries<Block extends Pick<SampleBlock, 'target' | 'rowStart' | 'in
   return { own: { nonzeros, target, rowStart, index }, values };
 }
 
+/** Copies the f64 labels of rows, if they have any. */
+function takeExactLabels(
+  arena: Arena,
+  places: readonly { readonly block: SampleBlock; readonly at: number }[],
+): Pick<SampleBlock, 'exact'> {
+  if (places.length === 0 || places.some(({ block }) => block.exact === undefined)) return {};
+  const labels = places.map(({ block, at }) => arena.f64[block.exact! / 8 + at]!);
+  return { exact: placeExactLabels(arena, labels) };
+}
+
 export function takeSamples(arena: Arena, data: Samples, rows: ArrayLike<number>): Samples {
   const { i32, f64 } = arena;
   const count = rows.length;
@@ -137,7 +148,7 @@ export function takeSamples(arena: Arena, data: Samples, rows: ArrayLike<number>
   const takeTarget = (target: Target): Target => {
     const place = room(count * 4);
     for (let i = 0; i < count; i++) i32[place / 4 + i] = i32[target.place / 4 + rows[i]!]!;
-    return { ...target, place };
+    return { ...target, place, ...(target.exact !== undefined && { exact: taken(target.exact) }) };
   };
   const taken = (from: number) => {
     const at = room(count * 8);
@@ -154,7 +165,7 @@ export function takeSamples(arena: Arena, data: Samples, rows: ArrayLike<number>
     rows: count,
     first: 0,
     nonzeros: own.nonzeros,
-    blocks: [{ ...own, rows: count, x, value: values }],
+    blocks: [{ ...own, ...takeExactLabels(arena, places), rows: count, x, value: values }],
     ...(groups && { groups: Int32Array.from(rows, (row) => groups[row]!) }),
     ...(times && { times: Float32Array.from(rows, (row) => times[row]!) }),
     ...(weights && { weights: weigh(weights) }),
@@ -242,7 +253,8 @@ function piecesOf(arena: Arena, data: Samples): readonly Piece[] {
 }
 
 /** Makes a data set from some pieces. Their values stay in the file. */
-function takePieces({ i32, allocate }: Arena, data: Samples, pieces: readonly Piece[]): Samples {
+function takePieces(arena: Arena, data: Samples, pieces: readonly Piece[]): Samples {
+  const { i32, allocate } = arena;
   const sum = (of: (block: SampleBlock) => number) =>
     pieces.reduce((all, { block }) => all + of(block), 0);
   const rows = sum((block) => block.rows);
@@ -254,7 +266,10 @@ function takePieces({ i32, allocate }: Arena, data: Samples, pieces: readonly Pi
       i32.copyWithin(to, from, from + block.rows);
       to += block.rows;
     }
-    return { ...target, place };
+    const { exact } = target;
+    if (exact === undefined) return { ...target, place };
+    const blocks = pieces.map(({ first, block }) => ({ ...block, exact: exact + 8 * first }));
+    return { ...target, place, exact: placeExactLabels(arena, readExactLabels(arena, { blocks })) };
   };
   return {
     ...data,

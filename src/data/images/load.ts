@@ -21,6 +21,8 @@ import type { ListedImage } from './table.ts';
 import type { LoadedSamples, SamplesOptions } from '../load/sample-options.ts';
 import { countsOf, someOf, sumOf, where } from '../lists.ts';
 import { classesOfSamples } from '../load/classes.ts';
+import { placeExactLabels } from '../exact-labels.ts';
+import { labelledAt } from '../targets.ts';
 
 /** `named`: images listed in a table, loaded instead of the files under the paths. */
 type ImagesOptions = SamplesOptions & { readonly named?: readonly ListedImage[] };
@@ -359,6 +361,8 @@ export async function loadImages(
   }
   const stride = strideOf(image);
   const isDeep = image.depth !== undefined;
+  const blockRows = Math.floor(limits.chunkBytes / stride) || 1;
+  const blocks = denseRows({ rows: rows.length, x, target }, stride, blockRows);
   return {
     ...plainSamples,
     format: 'images',
@@ -378,11 +382,7 @@ export async function loadImages(
       always: true,
     },
     ...(!images.some((one) => hasLabel(one, isNumeric)) && { unlabelled: true as const }),
-    blocks: denseRows(
-      { rows: rows.length, x, target },
-      stride,
-      Math.floor(limits.chunkBytes / stride) || 1,
-    ),
+    blocks: isNumeric ? labelledAt(blocks, target, placeExactLabels(arena, rows.map(numberOf))) : blocks,
     warnings: [...warnings, ...left, ...classes.warnings],
   };
 }

@@ -18,6 +18,7 @@ import { classesOf } from './classes.ts';
 import { allocateCleared } from '../../memory/arena.ts';
 import { filledWith } from '../lists.ts';
 import { labelledAt } from '../targets.ts';
+import { placeExactLabels, readExactLabels } from '../exact-labels.ts';
 
 /** Marks a row that has no label yet. It is not a valid class index, and reads as NaN in f32. */
 const NO_LABEL = -2;
@@ -136,12 +137,15 @@ async function readLabels(session: Session, probe: Probe, rows: number, options:
   ]);
   if (missing >= 0)
     throw sizeError(probe, `every row must have one label; row ${missing + 1} has none`);
-  return { target, classes, warnings };
+  const isExact = numeric && shape.layout !== 'coordinate';
+  const { arena } = session;
+  const exact = isExact ? placeExactLabels(arena, readExactLabels(arena, { blocks: pieces })) : undefined;
+  return { target, exact, classes, warnings };
 }
 
 function noLabels({ arena }: Session, rows: number, { labels, like }: SamplesOptions) {
   const warnings = labels === 'none' ? [] : ['there is no file of labels'];
-  return { target: filledWith(arena, rows, -1), classes: like?.classes ?? [], warnings };
+  return { target: filledWith(arena, rows, -1), exact: undefined, classes: like?.classes ?? [], warnings };
 }
 
 /** Loads Matrix Market files: the design matrix, then the labels, which are optional unless training needs them. */
@@ -173,7 +177,7 @@ export async function loadMtx(
   const labels = vector
     ? await readLabels(session, vector, rows, options)
     : noLabels(session, rows, options);
-  const blocks = labelledAt(data.blocks, labels.target);
+  const blocks = labelledAt(data.blocks, labels.target, labels.exact);
   return {
     ...plainSamples,
     format: 'mtx',

@@ -68,7 +68,7 @@ function denseIn(rules: Rules): Dense | undefined {
 export function keepBlock(lines: Lines, output: Output, rows: number, entries: number): Piece {
   const { thread, task, done } = lines;
   const { rules, keep: wanted = { first: 0, last: Infinity } } = task;
-  const { target, rowStart = 0, index = 0, value, times = 0 } = output;
+  const { target, rowStart = 0, index = 0, value, times = 0, exact = 0, exactCount = 1 } = output;
   const dense = denseIn(rules);
   const areRatings = rules.kind === 'triples' || rules.kind === 'named';
   const shared: Piece = {
@@ -89,7 +89,8 @@ export function keepBlock(lines: Lines, output: Output, rows: number, entries: n
   }
   const hasFields = rules.kind !== 'text' || task.spill === undefined;
   const fields = hasFields && fieldsOf(thread, rows, output);
-  const own = { ...shared, ...fields, target: keep(thread, target, rows * 4) };
+  const labels = exact !== 0 && { exact: keep(thread, exact, exactCount * rows * 8) };
+  const own = { ...shared, ...fields, ...labels, target: keep(thread, target, rows * 4) };
   if (dense !== undefined) return { ...own, ...keepDense(lines, rows, value, dense) };
   return { ...own, rowStart: keep(thread, rowStart, (rows + 1) * 4), ...numbers() };
 }

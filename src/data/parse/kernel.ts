@@ -160,6 +160,9 @@ export type Output = Record<'target' | 'value', number> & {
   readonly names?: number;
   /** Samples: the names of their groups, rows × 2 u32. */
   readonly groups?: number;
+  /** Samples: numeric labels in f64, `exactCount` (default 1) arrays of one per row; 0 if there are none. */
+  readonly exact?: number;
+  readonly exactCount?: number;
   /** Ratings: their timestamps, rows × f64; 0 if there are none. */
   readonly times?: number;
 };

@@ -23,7 +23,9 @@ function runLibsvm(lines: Lines, rules: LibsvmRules) {
   const rows = sparseRows(place, rowsMax, bytes >> 2);
   const groups = rules.queries ? place(rowsMax * 8) : 0;
   const own = { indexMax, labelling: LABELLINGS.indexOf(rules.labels), queries: groups };
-  return runKernel(lines, 'parse_libsvm', { ...rules, ...rows, ...own }) && { ...rows, groups };
+  const exact = rules.labels === 'number' ? place(rowsMax * 8) : 0;
+  const output = { ...rows, groups, exact };
+  return runKernel(lines, 'parse_libsvm', { ...rules, ...output, ...own }) && output;
 }
 
 /** Number of entries left to read, according to the file's size line. */
@@ -38,14 +40,16 @@ function runCsv(lines: Lines, rules: CsvRules) {
   const room = Math.min(rowsIn(end - begin) + 1, rowsIn(task.source.chunkBytes) + 2);
   const rowsMax = Math.min(room, stillPromised(lines, rules));
   const [target, x] = [place(rowsMax * 4), place(rowsMax * rules.stride * 4)];
+  const exact = rules.targets === 'numbers' && rules.labelColumn >= 0 ? place(rowsMax * 8) : 0;
   const own = {
     columns: rules.fields,
     numeric: TARGETS.indexOf(rules.targets),
     rowsMax,
     target,
     x,
+    exact,
   };
-  return runKernel(lines, 'parse_csv', { ...rules, ...own }) && { target, value: x };
+  return runKernel(lines, 'parse_csv', { ...rules, ...own }) && { target, value: x, exact };
 }
 
 /** Separators, numbered as in assembly/parse/ratings.ts. */

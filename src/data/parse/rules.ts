@@ -132,6 +132,8 @@ export type TableRules = LineForm & {
   /** Whether a column is kept as row ids, and whether one is kept as ranking groups. */
   readonly ids: boolean;
   readonly groups: boolean;
+  /** Number of labels that are also kept in f64: 1 for a numeric label, or the number of targets, the last columns. */
+  readonly exactCount: number;
 };
 export type Rules =
   | LibsvmRules

@@ -39,11 +39,13 @@ const hasCells = ({ numbers, unread }: Tallies): boolean =>
 
 /** Allocates the output of `table_encode` for `bytes` of text. */
 function roomFor(thread: LoaderThread, rules: TableRules, bytes: number) {
-  const { fields, records, stride } = rules;
+  const { fields, records, stride, columns, exactCount } = rules;
   const place = outputs(thread);
   const sparse = stride === 0;
   // Assume that a row has a delimiter per column. If rows omit trailing cells, the surplus rows go into further blocks.
-  const rowsMax = Math.floor(bytes / Math.max(fields, 2)) + 2;
+  // Labels in f64 take more scratch for each row, so these rows are counted in one chunk of text at most.
+  const rowsIn = exactCount > 0 ? Math.min(bytes, limits.chunkBytes) : bytes;
+  const rowsMax = Math.floor(rowsIn / Math.max(fields, 2)) + 2;
   const entriesMax = sparse ? bytes + 4 * records : 2 ** 31 - 1;
   return {
     rowsMax,
@@ -51,10 +53,21 @@ function roomFor(thread: LoaderThread, rules: TableRules, bytes: number) {
     tallies: place(records * TALLY_BYTES),
     target: place(rowsMax * 4),
     ids: place(rowsMax * 16),
+    exact: exactCount > 0 ? place(exactCount * rowsMax * 8) : 0,
+    exactFrom: exactCount > 1 ? columns - exactCount : columns,
+    exactCount,
     rowStart: place(sparse ? (rowsMax + 1) * 4 : 0),
     index: place(sparse ? entriesMax * 4 : 0),
     value: place(sparse ? entriesMax * 4 : rowsMax * stride * 4),
   };
+}
+
+/** Closes the gaps between the targets' arrays of f64 labels, which have `rows` of their `rowsMax` values. */
+function packExact({ arena }: LoaderThread, room: ReturnType<typeof roomFor>, rows: number): void {
+  const { exact, exactCount, rowsMax } = room;
+  for (let t = 1; t < exactCount; t++) {
+    arena.copy(exact + t * rows * 8, exact + t * rowsMax * 8, rows * 8);
+  }
 }
 
 /** Encodes the lines, starting a new block whenever the output buffer is full. */
@@ -72,6 +85,7 @@ export function encodeLines(all: Lines, rules: TableRules): void {
     done.bytesOnly &&= found.bytesOnly;
     const tallies = talliesAt(thread, room.tallies, rules.records, done.lines);
     if (found.rows > 0 || hasCells(tallies)) {
+      packExact(thread, room, found.rows);
       const groups = rules.groups ? room.ids + room.rowsMax * 8 : 0;
       const output = { ...room, names: rules.ids ? room.ids : 0, groups };
       done.pieces.push({ ...keepBlock(lines, output, found.rows, found.entries), tallies });

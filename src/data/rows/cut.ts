@@ -39,7 +39,7 @@ export function cutSamples(
     range,
     rowsOf: ({ rows }) => rows,
     cut(block, from, to) {
-      const { target, x, rowStart } = block;
+      const { target, exact, x, rowStart } = block;
       const sparse = rowStart !== 0;
       const entry = (row: number) => i32[rowStart / 4 + row] ?? 0;
       return {
@@ -47,6 +47,7 @@ export function cutSamples(
         rows: to - from,
         nonzeros: sparse ? entry(to) - entry(from) : 0,
         target: target + from * 4,
+        ...(exact !== undefined && { exact: exact + from * 8 }),
         x: x === 0 ? 0 : x + from * strideBytes,
         rowStart: sparse ? rowStart + from * 4 : 0,
       };

@@ -82,7 +82,7 @@ export async function planRows(
   session: Session,
   probes: Probes,
   placing: FilePlacing,
-  rows: Pick<TableRules, 'columns' | 'stride' | 'labelled' | 'gaps'>,
+  rows: Pick<TableRules, 'columns' | 'stride' | 'labelled' | 'gaps'> & Partial<Pick<TableRules, 'exactCount'>>,
 ) {
   const { fields } = shapeOf(probes[0]);
   const { id = -1, group = -1 } = placing;
@@ -95,7 +95,7 @@ export async function planRows(
     groups: group >= 0,
     cut: placing.features.flatMap(({ feature, field }) => ('cut' in feature ? [field] : [])),
   };
-  return plansOf(probes, (form) => ({ kind: 'table', ...form, ...rows, ...own }));
+  return plansOf(probes, (form) => ({ kind: 'table', exactCount: 0, ...form, ...rows, ...own }));
 }
 
 /** Builds the parse plans for the rows. `labelled`: rows without a label are dropped. */
@@ -124,7 +124,9 @@ async function plansFor(
   const gaps = missing === 'drop' ? 'drop' : missing === 'error' ? 'refuse' : 'fill';
   const isAsked = like === undefined || (compared && placing.label !== undefined);
   const labelled = schema.targets === undefined && labels !== 'none' && isAsked;
-  const plans = await planRows(session, probes, placing, { columns, stride, labelled, gaps });
+  const exactCount = schema.targets?.length ?? Number(placing.label?.kind === 'number');
+  const rows = { columns, stride, labelled, gaps, exactCount } as const;
+  const plans = await planRows(session, probes, placing, rows);
   return { plans, labelled };
 }
 
@@ -256,5 +258,5 @@ export async function loadTable(
   };
   if (targets === undefined) return samples;
   const present = new Set(placing.features.map(({ feature }) => feature.at));
-  return takeTargets(session.arena, samples, targets, present);
+  return takeTargets(session.arena, samples, { targets, present, pieces });
 }

@@ -9,6 +9,7 @@ import { distinctNumbers, numberRange, type ColumnFacts } from './facts.ts';
 import { nameOf } from './names.ts';
 import { sumOf } from '../lists.ts';
 import type { FilePlacing, LabelPlan } from './placing.ts';
+import { viewLabels } from '../exact-labels.ts';
 
 /** With this few distinct numbers, one may be the sum of the others by chance. */
 const DISTINCT = 10;
@@ -36,7 +37,7 @@ export async function hasOddLast(session: Session, { blocks, rows }: Samples): P
   let [sum, last] = [0, NaN];
   const breathe = breather();
   for (const block of blocks) {
-    const labels = session.arena.f32.subarray(block.target / 4, block.target / 4 + block.rows);
+    const labels = viewLabels(session.arena, block);
     for (const label of labels) sum += label;
     last = labels.at(-1) ?? last;
     await breathe(block.rows);

@@ -18,6 +18,9 @@ import { placeOf, widthOf, type FeatureColumn, type Schema, type TargetColumn } 
 import type { LoadedSamples, SamplesOptions, KindOf } from '../load/sample-options.ts';
 import { changeBlocks } from '../rows/file-blocks.ts';
 import type { Habits } from './judgement.ts';
+import { placeExactLabels, readExactLabels } from '../exact-labels.ts';
+import { sumOf } from '../lists.ts';
+import { cutSamples } from '../rows/cut.ts';
 
 /** Field indices of the targets, in the order they are named; empty for a single target. @throws ERR_CONFIG */
 export function fieldsOf(
@@ -145,12 +148,26 @@ function takeCells(
   return { ...block, nonzeros: to - i32[starts]! };
 }
 
-/** Moves the targets from the last columns into arrays of their own. `present`: the fields that the file has. */
+type Parsed = {
+  readonly targets: readonly TargetColumn[];
+  /** The fields that the file has. */
+  readonly present: ReadonlySet<number>;
+  /** The parsed blocks of all hosts. Their `exact` has an array for each target. */
+  readonly pieces: readonly SampleBlock[];
+};
+
+/** The f64 values of target `t` in this host's rows. */
+function readExactTarget(arena: Arena, data: Samples, pieces: Parsed['pieces'], t: number) {
+  const blocks = pieces.map((piece) => ({ ...piece, exact: (piece.exact ?? 0) + t * piece.rows * 8 }));
+  const range = { first: data.first, last: data.first + sumOf(data.blocks, ({ rows }) => rows) };
+  return readExactLabels(arena, { blocks: cutSamples(arena, { ...data, first: 0, blocks }, range) });
+}
+
+/** Moves the targets from the last columns into arrays of their own. */
 export async function takeTargets(
   arena: Arena,
   data: LoadedSamples,
-  targets: readonly TargetColumn[],
-  present: ReadonlySet<number>,
+  { targets, present, pieces }: Parsed,
 ): Promise<LoadedSamples> {
   const last = data.columns;
   const first = last - targets.length;
@@ -176,13 +193,16 @@ export async function takeTargets(
     const { name, at, categories: classes, why } = target;
     const labels = classes === undefined ? ('number' as const) : ('class' as const);
     const own = { name: name === '' ? String(at) : name, at, labels, classes: classes ?? [] };
-    return [{ ...own, place: taken[t]!.place, ...(why !== undefined && { why }) }];
+    const exact = classes === undefined && {
+      exact: placeExactLabels(arena, readExactTarget(arena, data, pieces, t)),
+    };
+    return [{ ...own, place: taken[t]!.place, ...exact, ...(why !== undefined && { why }) }];
   });
   const { unlabelled: _, ...rest } = data;
   return {
     ...(known.length > 0 ? rest : data),
     columns: first,
-    blocks,
+    blocks: blocks.map(({ exact: _exact, ...block }) => block),
     targets: known,
   };
 }

@@ -19,8 +19,10 @@ export const estimatedShare = 0.9;
 export function rowBytes(sketch: Sketch) {
   if (sketch.kind === 'ratings') return { numbers: 12 * sketch.count, others: 0 };
   const { storage, rows, stride, nonzeros } = sketch;
-  if (storage === 'csr') return { numbers: 8 * nonzeros, others: 8 * rows };
-  return { numbers: rows * stride * (storage === 'u8' ? 1 : 4), others: 4 * rows };
+  // Numeric labels are kept as f32 and as f64.
+  const labels = (sketch.labels === 'number' ? 12 : 4) * rows;
+  if (storage === 'csr') return { numbers: 8 * nonzeros, others: labels + 4 * rows };
+  return { numbers: rows * stride * (storage === 'u8' ? 1 : 4), others: labels };
 }
 
 /**

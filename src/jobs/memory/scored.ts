@@ -16,7 +16,7 @@ const drawnBytes = { numbers: 48, classes: 90 } as const;
 function comparedBytes(sketch: Sketch, isDrawn: boolean): number {
   if (sketch.kind === 'ratings') return 0;
   if (sketch.labels !== 'number') return 4 * sketch.rows;
-  return (12 + (isDrawn ? drawnBytes.numbers : 0)) * sketch.rows;
+  return (16 + (isDrawn ? drawnBytes.numbers : 0)) * sketch.rows;
 }
 
 /** @throws ERR_LIMIT if an evaluation needs more than `room` bytes, even with its rows on disk */

@@ -27,6 +27,7 @@ import type { Model, Session, TrainedModel } from './model.ts';
 import type { Metrics } from './options.ts';
 import { joined } from '../../base/joined.ts';
 import type { Predictions } from './predictions.ts';
+import { readExactLabels } from '../../data/exact-labels.ts';
 
 /** The labels of this host's rows: class indices, or regression targets. */
 export function truthOf(arena: Arena, data: Dataset): Int32Array | Float32Array {
@@ -41,6 +42,15 @@ export function truthOf(arena: Arena, data: Dataset): Int32Array | Float32Array 
     ? joined(blocks as Float32Array[], Float32Array)
     : joined(blocks as Int32Array[], Int32Array);
 }
+
+/** Class indices, or numbers. */
+export type TrueLabels = Int32Array | Float32Array | Float64Array;
+
+/** The labels of this host's rows for metrics: like `truthOf`, but numbers are as given, in float64. */
+export const readTrueLabels = (arena: Arena, data: Dataset): TrueLabels =>
+  data.kind === 'samples' && data.labels === 'number'
+    ? readExactLabels(arena, data)
+    : truthOf(arena, data);
 
 /** A report with its curves. */
 export type Drawn =
@@ -58,12 +68,12 @@ type Judge = {
  * Evaluates predictions batch by batch. `truth`: the labels of all rows, as classes or as numbers. `room`: memory limit
  * in bytes for ranking the rows (AUC, average precision).
  */
-export function openJudge(truth: Int32Array | Float32Array, room = Infinity): Judge {
+export function openJudge(truth: TrueLabels, room = Infinity): Judge {
   let classes: ClassJudge | undefined;
   let numbers: NumberJudge | undefined;
   return {
     add(found, first) {
-      if (truth instanceof Float32Array) {
+      if (!(truth instanceof Int32Array)) {
         if (found.kind !== 'numbers') return;
         numbers ??= openNumberJudge(found, truth);
         numbers.add(found, first);
@@ -90,7 +100,7 @@ export function openJudge(truth: Int32Array | Float32Array, room = Infinity): Ju
 /** Compares predictions with labels. Undefined if there are no rows, or the predictions are not classes or numbers. */
 export function reportOf(
   predictions: Predictions,
-  truth: Int32Array | Float32Array,
+  truth: TrueLabels,
 ): Report | undefined {
   const judge = openJudge(truth);
   judge.add(predictions, 0);
@@ -198,7 +208,7 @@ export async function evaluateModel<Data extends Dataset>(
   if (model.purpose === 'patterns' || !hasReport(model, trained.facts, data)) {
     return { metrics: await model.evaluate(session, trained, data) };
   }
-  const truth = truthOf(session.host.arena, data);
+  const truth = readTrueLabels(session.host.arena, data);
   const judge = openJudge(truth, hooks.room);
   const parts = data.kind === 'samples' ? partsOf(session.host, data) : [[0, data] as const];
   for (const [first, part] of parts) {

@@ -5,6 +5,8 @@ import type { Arena } from '../../memory/arena.ts';
 import { align } from '../../memory/address.ts';
 import type { Session } from '../contract/model.ts';
 import { openRows, storageCode, unpackBytes } from '../rows.ts';
+import { placeExactLabels, readExactLabels } from '../../data/exact-labels.ts';
+import { labelledAt } from '../../data/targets.ts';
 
 /** Length of the longest prefix of at most `most` rows that ends at a group boundary, but at least one group. */
 function wholeGroups(groups: Int32Array, most: number): number {
@@ -58,7 +60,10 @@ export function sampleRows({ host }: Session, data: Samples, most: number): Samp
     kernels.row_dense(storageCode[data.storage], entry, columns, data.scale, to, work);
     arena.i32[target / 4 + i] = arena.i32[entry / 4 + 3]!;
   }
-  return { ...sample, ...(groups && { groups: groups.slice(0, rows) }) };
+  const labels = data.labels === 'number' && readExactLabels(arena, data);
+  const some = labels && Array.from({ length: rows }, (_, i) => labels[Math.floor(i * step)]!);
+  const blocks = labelledAt(sample.blocks, target, some ? placeExactLabels(arena, some) : undefined);
+  return { ...sample, blocks, ...(groups && { groups: groups.slice(0, rows) }) };
 }
 
 /** A dense row, without a copy. */

@@ -6,7 +6,7 @@
 import type { Samples } from '../../data/dataset.ts';
 import { lossOfNumber } from '../../judging/losses.ts';
 import { marginOfMean } from '../../judging/margins.ts';
-import { evaluateModel, hasReport, predictRows, truthOf } from '../contract/evaluate.ts';
+import { evaluateModel, hasReport, predictRows, readTrueLabels } from '../contract/evaluate.ts';
 import type { ClassPredictions, NumberPredictions } from '../contract/predictions.ts';
 import { meanOf, type Asked } from './curves.ts';
 import type { Field } from './fields.ts';
@@ -45,7 +45,7 @@ function judgeClass(
   return { metric: 'accuracy', quality, rows: known.length, losses };
 }
 
-function judgeNumber({ values, loss }: NumberPredictions, truth: Float32Array): Measured {
+function judgeNumber({ values, loss }: NumberPredictions, truth: Float64Array): Measured {
   const known = [...truth.keys()].filter((row) => !Number.isNaN(truth[row]));
   const squares = Float64Array.from(known, (row) => (values[row]! - truth[row]!) ** 2);
   const losses =
@@ -68,10 +68,10 @@ async function measure(
       return { metric: 'ndcg', quality: ndcg, rows, losses: Float64Array.of(-ndcg) };
     }
     const found = await predictRows(session, model, trained, sample, { probabilities: true });
-    const truth = truthOf(arena, sample);
+    const truth = readTrueLabels(arena, sample);
     return found.kind === 'classes'
       ? judgeClass(found, truth as Int32Array, one)
-      : judgeNumber(found as NumberPredictions, truth as Float32Array);
+      : judgeNumber(found as NumberPredictions, truth as Float64Array);
   } finally {
     arena.release(mark);
   }

@@ -49,6 +49,7 @@ export const parse: Cases = {
         index: lab.room(4 * entriesMax),
         value: lab.room(4 * entriesMax),
         queries: 0,
+        exact: 0,
       };
     },
   },
@@ -69,6 +70,7 @@ export const parse: Cases = {
         stride,
         rowsMax,
         numeric: 0,
+        exact: 0,
         x: lab.room(4 * stride * rowsMax),
       };
     },
