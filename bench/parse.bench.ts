@@ -51,6 +51,7 @@ function kernelCases(name: string, text: string): Case[] {
         index,
         value,
         0,
+        0,
       );
     };
     if (run() !== 0) throw new Error(`${name}: the kernel refuses the text`);

@@ -66,6 +66,8 @@ const OPEN_COUNT: usize = 288;
 const FREE_COUNT: usize = 292;
 const FILLED: usize = 296;
 const NEXT_ROW: usize = 300;
+/** Minimum gain of a split, f64. */
+const MIN_GAIN: usize = 328;
 
 // Layout of a node under construction, 128 bytes.
 //   i32   row range, level, first child (0: none), histogram, and the split that boost_find chose
@@ -89,8 +91,6 @@ const NODE_HIGH: usize = 80;
 const RANK: usize = 88;
 const SET: usize = 96;
 
-/** Minimum gain of a split. Smaller gains are rounding errors. */
-const LEAST_GAIN: f64 = 1e-10;
 /** Number of rows that are added up before the budget is checked again. */
 const CHUNK: i32 = 32_768;
 
@@ -199,7 +199,7 @@ function search(job: usize, id: i32): void {
   store<f64>(job, load<f64>(node, NODE_HIGH), LOW + 8);
   boost_find(
     field(job, CHOICE_COUNT), place(job, CHOICES), place(job, KINDS), place(job, SIGNS), field(job, SIZE), histogramAt(job, node),
-    LEAST_GAIN, job, place(job, SPARE),
+    load<f64>(job, MIN_GAIN), job, place(job, SPARE),
   );
   if (isRoot) {
     store<f64>(node, load<f64>(job, 56), G);

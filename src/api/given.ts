@@ -126,7 +126,14 @@ function placeNumbers({ host: { arena } }: Session, prepared: Prepared, { labels
     const isClass = values instanceof Int32Array;
     (isClass ? arena.i32 : arena.f32).set(values, place / 4);
     const exact = !isClass && { exact: placeExactLabels(arena, values) };
-    return { name, at, labels: isClass ? 'class' : 'number', classes: own.map(String), place, ...exact };
+    return {
+      name,
+      at,
+      labels: isClass ? 'class' : 'number',
+      classes: own.map(String),
+      place,
+      ...exact,
+    };
   });
   return { data: { ...data, labels: 'none', targets: placed }, read, classes };
 }

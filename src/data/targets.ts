@@ -26,7 +26,10 @@ export function labelledAt(
 ): Samples['blocks'] {
   let row = 0;
   return blocks.map(({ exact: _, ...block }) => {
-    const labels = { target: place + 4 * row, ...(exact !== undefined && { exact: exact + 8 * row }) };
+    const labels = {
+      target: place + 4 * row,
+      ...(exact !== undefined && { exact: exact + 8 * row }),
+    };
     row += block.rows;
     return { ...block, ...labels };
   });

@@ -1,6 +1,6 @@
 // Names and arguments of the kernels that read files. The build writes this file from assembly/parse/.
 export const readerArguments = {
-  parse_libsvm: ['text', 'end', 'state', 'base', 'columns', 'indexMax', 'rowsMax', 'entriesMax', 'labelsMax', 'labelBytesMax', 'labels', 'labelling', 'bare', 'target', 'rowStart', 'index', 'value', 'queries'],
+  parse_libsvm: ['text', 'end', 'state', 'base', 'columns', 'indexMax', 'rowsMax', 'entriesMax', 'labelsMax', 'labelBytesMax', 'labels', 'labelling', 'bare', 'target', 'rowStart', 'index', 'value', 'queries', 'exact'],
   parse_ratings: ['text', 'end', 'state', 'separator', 'fields', 'least', 'userMax', 'itemMax', 'countMax', 'after', 'entriesMax', 'labelsMax', 'labelBytesMax', 'labels', 'user', 'item', 'value'],
   parse_named_ratings: ['text', 'end', 'state', 'delimiter', 'comment', 'fields', 'userField', 'itemField', 'valueField', 'timeField', 'lenient', 'marks', 'rowsMax', 'users', 'items', 'user', 'item', 'value', 'times'],
   pairs_count: ['block', 'cursors'],
@@ -21,12 +21,12 @@ export const readerArguments = {
   ids_places: ['text', 'n', 'wanted', 'places'],
   i32_pairs: ['n', 'x', 'y', 'to'],
   i32_count: ['n', 'a', 'x'],
-  parse_csv: ['text', 'end', 'state', 'delimiter', 'columns', 'labelColumn', 'keep', 'stride', 'rowsMax', 'labelsMax', 'labelBytesMax', 'labels', 'numeric', 'target', 'x'],
+  parse_csv: ['text', 'end', 'state', 'delimiter', 'columns', 'labelColumn', 'keep', 'stride', 'rowsMax', 'labelsMax', 'labelBytesMax', 'labels', 'numeric', 'target', 'x', 'exact'],
   date_read: ['p', 'end', 'forms', 'state'],
   table_profile: ['text', 'end', 'state', 'delimiter', 'comment', 'columns', 'asTexts', 'distinctMax', 'textsMax', 'missing', 'facts', 'texts'],
   table_words: ['text', 'end', 'state', 'delimiter', 'comment', 'column', 'table', 'thread', 'entriesMax', 'index', 'counts'],
   table_know: ['table', 'column', 'at', 'bytes', 'to', 'value'],
-  table_encode: ['text', 'end', 'state', 'delimiter', 'comment', 'columns', 'records', 'plan', 'table', 'thread', 'stride', 'labelled', 'gaps', 'rowsMax', 'entriesMax', 'labelsMax', 'labelBytesMax', 'labels', 'tallies', 'target', 'rowStart', 'index', 'x', 'ids'],
+  table_encode: ['text', 'end', 'state', 'delimiter', 'comment', 'columns', 'records', 'plan', 'table', 'thread', 'stride', 'labelled', 'gaps', 'rowsMax', 'entriesMax', 'labelsMax', 'labelBytesMax', 'labels', 'tallies', 'target', 'rowStart', 'index', 'x', 'ids', 'exact', 'exactFrom', 'exactCount'],
   table_fill_rows: ['rows', 'columns', 'stride', 'means', 'x'],
   table_fill_entries: ['n', 'means', 'index', 'value'],
   table_weigh: ['rows', 'rowStart', 'index', 'value', 'first', 'count', 'rarity'],

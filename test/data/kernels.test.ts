@@ -66,6 +66,7 @@ function parseColumn(kernels: Kernels, texts: readonly string[]): Float32Array {
     0,
     OUT,
     OUT,
+    0,
   );
   assert.is(code, 0);
   const found = f32.slice(OUT / 4, OUT / 4 + 2 * texts.length);
@@ -193,10 +194,11 @@ function run(kernels: Kernels, which: number, end: number, room: number): number
       c,
       d,
       0,
+      0,
     );
   }
   if (which === 1) {
-    return kernels.parse_csv(TEXT, end, STATE, 44, 3, 2, 2, 4, room, 3, 8, LABELS, 0, a, d);
+    return kernels.parse_csv(TEXT, end, STATE, 44, 3, 2, 2, 4, room, 3, 8, LABELS, 0, a, d, 0);
   }
   return kernels.parse_ratings(TEXT, end, STATE, 0, 3, 0, 1e9, 1e9, 0, -1, room, 3, 8, 0, a, b, c);
 }

@@ -111,6 +111,9 @@ onEveryBuild('table: numbers of any length are numbers, whatever stands around t
     0,
     x,
     ids,
+    0,
+    0,
+    0,
   );
   assert.is(encoded, 0);
   const wanted = numbers.flatMap((number) => {
@@ -163,6 +166,9 @@ onEveryBuild('table: rows by a plan, dense, with means in the place of missing c
     0,
     x,
     ids,
+    0,
+    0,
+    0,
   );
   assert.is(answer, 0);
   assert.equal([...lab.i32(target, 3)], [0, 1, 0]);

@@ -382,7 +382,9 @@ export async function loadImages(
       always: true,
     },
     ...(!images.some((one) => hasLabel(one, isNumeric)) && { unlabelled: true as const }),
-    blocks: isNumeric ? labelledAt(blocks, target, placeExactLabels(arena, rows.map(numberOf))) : blocks,
+    blocks: isNumeric
+      ? labelledAt(blocks, target, placeExactLabels(arena, rows.map(numberOf)))
+      : blocks,
     warnings: [...warnings, ...left, ...classes.warnings],
   };
 }

@@ -139,13 +139,20 @@ async function readLabels(session: Session, probe: Probe, rows: number, options:
     throw sizeError(probe, `every row must have one label; row ${missing + 1} has none`);
   const isExact = numeric && shape.layout !== 'coordinate';
   const { arena } = session;
-  const exact = isExact ? placeExactLabels(arena, readExactLabels(arena, { blocks: pieces })) : undefined;
+  const exact = isExact
+    ? placeExactLabels(arena, readExactLabels(arena, { blocks: pieces }))
+    : undefined;
   return { target, exact, classes, warnings };
 }
 
 function noLabels({ arena }: Session, rows: number, { labels, like }: SamplesOptions) {
   const warnings = labels === 'none' ? [] : ['there is no file of labels'];
-  return { target: filledWith(arena, rows, -1), exact: undefined, classes: like?.classes ?? [], warnings };
+  return {
+    target: filledWith(arena, rows, -1),
+    exact: undefined,
+    classes: like?.classes ?? [],
+    warnings,
+  };
 }
 
 /** Loads Matrix Market files: the design matrix, then the labels, which are optional unless training needs them. */

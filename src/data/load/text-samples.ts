@@ -23,7 +23,16 @@ export const blockOf = ({
   index,
   value,
 }: SampleBlock): SampleBlock => {
-  return { rows, nonzeros, target, ...(exact !== undefined && { exact }), x, rowStart, index, value };
+  return {
+    rows,
+    nonzeros,
+    target,
+    ...(exact !== undefined && { exact }),
+    x,
+    rowStart,
+    index,
+    value,
+  };
 };
 
 /** @throws ERR_DATA if the file is dense and the training data sparse, or the reverse */

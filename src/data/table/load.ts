@@ -82,7 +82,8 @@ export async function planRows(
   session: Session,
   probes: Probes,
   placing: FilePlacing,
-  rows: Pick<TableRules, 'columns' | 'stride' | 'labelled' | 'gaps'> & Partial<Pick<TableRules, 'exactCount'>>,
+  rows: Pick<TableRules, 'columns' | 'stride' | 'labelled' | 'gaps'> &
+    Partial<Pick<TableRules, 'exactCount'>>,
 ) {
   const { fields } = shapeOf(probes[0]);
   const { id = -1, group = -1 } = placing;

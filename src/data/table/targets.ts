@@ -158,9 +158,14 @@ type Parsed = {
 
 /** The f64 values of target `t` in this host's rows. */
 function readExactTarget(arena: Arena, data: Samples, pieces: Parsed['pieces'], t: number) {
-  const blocks = pieces.map((piece) => ({ ...piece, exact: (piece.exact ?? 0) + t * piece.rows * 8 }));
+  const blocks = pieces.map((piece) => ({
+    ...piece,
+    exact: (piece.exact ?? 0) + t * piece.rows * 8,
+  }));
   const range = { first: data.first, last: data.first + sumOf(data.blocks, ({ rows }) => rows) };
-  return readExactLabels(arena, { blocks: cutSamples(arena, { ...data, first: 0, blocks }, range) });
+  return readExactLabels(arena, {
+    blocks: cutSamples(arena, { ...data, first: 0, blocks }, range),
+  });
 }
 
 /** Moves the targets from the last columns into arrays of their own. */

@@ -98,10 +98,7 @@ export function openJudge(truth: TrueLabels, room = Infinity): Judge {
 }
 
 /** Compares predictions with labels. Undefined if there are no rows, or the predictions are not classes or numbers. */
-export function reportOf(
-  predictions: Predictions,
-  truth: TrueLabels,
-): Report | undefined {
+export function reportOf(predictions: Predictions, truth: TrueLabels): Report | undefined {
   const judge = openJudge(truth);
   judge.add(predictions, 0);
   return judge.end()?.report;

@@ -62,7 +62,11 @@ export function sampleRows({ host }: Session, data: Samples, most: number): Samp
   }
   const labels = data.labels === 'number' && readExactLabels(arena, data);
   const some = labels && Array.from({ length: rows }, (_, i) => labels[Math.floor(i * step)]!);
-  const blocks = labelledAt(sample.blocks, target, some ? placeExactLabels(arena, some) : undefined);
+  const blocks = labelledAt(
+    sample.blocks,
+    target,
+    some ? placeExactLabels(arena, some) : undefined,
+  );
   return { ...sample, blocks, ...(groups && { groups: groups.slice(0, rows) }) };
 }
 

@@ -4,9 +4,7 @@ import type { Arena } from '../../../memory/arena.ts';
 import { histogramBytes, roomOf, type Team } from './team.ts';
 import type { Node, Split, Sums } from './tree.ts';
 import type { Turn } from './worker.ts';
-
-/** Minimum gain of a split. Smaller gains are rounding errors. */
-const leastGain = 1e-10;
+import { getMinGain } from './loss.ts';
 
 type Found = { readonly sums: Sums; readonly split: Split | undefined };
 
@@ -92,7 +90,7 @@ export function openHistograms(ctx: Team) {
       f64[job64 + 5] = bounds[1];
       f64[job64 + 17] = noise;
       const own = [listed.length, list, kinds, signsAt, size, at(histogram)] as const;
-      kernels.boost_find(...own, leastGain, job, work);
+      kernels.boost_find(...own, getMinGain(ctx.options.loss), job, work);
       return foundAt(arena, job);
     },
   };

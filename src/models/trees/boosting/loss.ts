@@ -38,7 +38,12 @@ export type Loss = {
   readonly usual?: readonly [least: number, most: number];
   /** Mean curvature per row (squared error has 1). Set only if this loss automatically replaces squared error. */
   readonly curvature?: number;
+  /** Size of a typical row's loss, if it depends on the unit of the labels. */
+  readonly unit?: number;
 };
+
+/** Minimum gain of a split. Smaller gains are rounding errors. */
+export const getMinGain = ({ unit = 1 }: Loss): number => 1e-10 * unit;
 
 /** The quantile loss. Labels more than 3 interquartile ranges beyond the quartiles count as outliers (Tukey 1977). */
 export function quantileLoss(labels: Int32Array | Float32Array, quantile: number): Loss {
