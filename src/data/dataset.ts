@@ -108,10 +108,11 @@ export type DataFile = Pick<SpillFile, 'path' | 'descriptor'> & {
 /** The file that holds the feature values of samples that are on disk. */
 export type SampleFile = DataFile & {
   /**
-   * Set if each column is multiplied by a factor (f64 at `factors`) on reading. The other fields describe the unscaled
-   * rows on disk.
+   * Set if each value x becomes (x − shift) · factor on reading, with f64 for each column at `shifts` and `factors`. The
+   * other fields describe the unscaled rows on disk.
    */
-  readonly scaled?: Pick<Samples, 'storage' | 'stride' | 'scale'> & { readonly factors: number };
+  readonly scaled?: Pick<Samples, 'storage' | 'stride' | 'scale'> &
+    Readonly<Record<'shifts' | 'factors', number>>;
   /** Set if columns are renumbered on reading: offsets of the marks and counts (assembly/linear/occurring.ts). */
   readonly numbered?: { readonly marks: number; readonly before: number };
 };

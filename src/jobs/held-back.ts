@@ -143,7 +143,7 @@ export async function measureTraining<Data extends Dataset>(
     await onPart(quietly(session), trial, { ...split, take }, async (trained, test) => {
       const { metrics, report } = await evaluateModel(session, model, trained, test);
       if (report !== undefined) reports.push(report);
-      // Takes the rows again, because training changes its data in place.
+      // Takes the rows again, because mf reorders its ratings.
       const seen = take(split.train);
       const ranked = await model.ranking?.(session, trained, { data: test, seen, top: 10 });
       scores.push({ ...metrics, ...guessOf(arena, seen, test), ...ranked });

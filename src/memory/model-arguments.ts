@@ -35,7 +35,7 @@ export const modelArguments = {
   linear_scores: ['storage', 'count', 'directory', 'd', 'scale', 'weights', 'w', 'intercept', 'scores', 'sums', 'work'],
   owners_count: ['first', 'last', 'words', 'partitions', 'partition', 'marks', 'taken', 'common'],
   owners_place: ['first', 'last', 'words', 'partitions', 'partition', 'marks', 'next', 'listed', 'places', 'ids'],
-  rows_standardize: ['storage', 'rows', 'd', 'stride', 'scale', 'x', 'factors', 'outStride', 'out'],
+  rows_standardize: ['storage', 'rows', 'd', 'stride', 'scale', 'x', 'shifts', 'factors', 'outStride', 'out'],
   sweep_entries: ['count', 'list', 'partitions', 'places'],
   sweep_pack: ['count', 'list', 'partitions', 'places', 'firsts', 'starts', 'entries'],
   sweep_move: ['count', 'by', 'entries'],

@@ -33,7 +33,7 @@ const places: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'factorize-rows': async () => (await import('./factors/factorize/program.ts')).factorizeRows,
   'project-rows': async () => (await import('./factors/project.ts')).projectRows,
   'standardize-columns': async () =>
-    (await import('./linear/shared/standardize.ts')).standardizeColumns,
+    (await import('./linear/shared/scaled-rows.ts')).standardizeColumns,
   subspace: async () => (await import('./factors/pca/subspace.ts')).subspaceProgram,
   'topics-read': async () => (await import('./topics/shared/inference.ts')).topicsRead,
   'trees-bins': async () => (await import('./trees/bins.ts')).treesBins,

@@ -15,26 +15,36 @@ import { sum } from '../oracle/rounding.ts';
 
 const factorsOf = (d: number) => noise(d, d, 3).map(Math.abs);
 
-onEveryBuild('entries_standardize: each value times its column’s factor, rounded once', (lab) => {
-  for (const n of [0, 1, 7, 40]) {
-    lab.reset();
-    const [index, value] = [integers(n, 9, prngOf(n)), floats(n, prngOf(n + 1))];
-    const factors = factorsOf(9);
-    const at = lab.output(value);
-    lab.kernels.entries_standardize(n, lab.input(index), at, lab.input(factors));
-    lab.check(`n=${n}`);
-    same(
-      lab.f32(at, n),
-      value.map((x, i) => x * factors[index[i]!]!),
-      `n=${n}`,
-    );
-  }
-});
+onEveryBuild(
+  'entries_standardize: each value less its column’s shift, times its factor, rounded once',
+  (lab) => {
+    for (const n of [0, 1, 7, 40]) {
+      lab.reset();
+      const [index, value] = [integers(n, 9, prngOf(n)), floats(n, prngOf(n + 1))];
+      const [shifts, factors] = [noise(9, 4, 2), factorsOf(9)];
+      const at = lab.output(value);
+      lab.kernels.entries_standardize(
+        n,
+        lab.input(index),
+        at,
+        lab.input(shifts),
+        lab.input(factors),
+        at,
+      );
+      lab.check(`n=${n}`);
+      same(
+        lab.f32(at, n),
+        value.map((x, i) => (x - shifts[index[i]!]!) * factors[index[i]!]!),
+        `n=${n}`,
+      );
+    }
+  },
+);
 
 onEveryBuild('rows_standardize: pixels and numbers become padded rows of f32', (lab) => {
   for (const d of [1, 4, 15, 16, 33]) {
     const [rows, outStride] = [3, (d + 3) & ~3];
-    const factors = factorsOf(d);
+    const [shifts, factors] = [noise(d, 4, 2), factorsOf(d)];
     for (const code of [0, 1]) {
       lab.reset();
       const stride = code === 0 ? (d + 15) & ~15 : outStride;
@@ -44,17 +54,67 @@ onEveryBuild('rows_standardize: pixels and numbers become padded rows of f32', (
         code === 0 ? lab.input(Uint8Array.from(pixels)) : lab.output(Float32Array.from(pixels));
       // Numbers stay where they are.
       const out = code === 0 ? lab.output(rows * outStride * 4) : x;
-      const given = [code, rows, d, stride, scale, x, lab.input(factors), outStride, out] as const;
+      const given = [
+        code,
+        rows,
+        d,
+        stride,
+        scale,
+        x,
+        lab.input(shifts),
+        lab.input(factors),
+        outStride,
+        out,
+      ] as const;
       lab.kernels.rows_standardize(...given);
       lab.check(`d=${d} storage=${code}`);
       lab.f32(out, rows * outStride).forEach((got, at) => {
         const [i, j] = [Math.floor(at / outStride), at % outStride];
-        const want = j < d ? factors[j]! * Math.fround(scale * pixels[i * stride + j]!) : 0;
+        const want =
+          j < d ? factors[j]! * (Math.fround(scale * pixels[i * stride + j]!) - shifts[j]!) : 0;
         assert.is(got, Math.fround(want), `d=${d} storage=${code} [${i},${j}]`);
       });
     }
   }
 });
+
+for (const storage of ['rows', 'entries'] as const) {
+  onEveryBuild(`${storage}_standardize_reversibly: is undone bit for bit, or stops`, (lab) => {
+    const [d, n] = [8, 800];
+    // Column 1 is far from 0, and column 2 is constant.
+    const shifts = Float64Array.of(0, 1000, 7, 0, 0, 0, 0, 0);
+    const factors = factorsOf(d).map((factor, j) => (j === 2 ? 0 : factor));
+    const inverses = factors.map((factor) => (factor > 0 ? 1 / factor : 0));
+    const index = Int32Array.from({ length: n }, (_, i) => i % d);
+    for (const end of [n, 400]) {
+      lab.reset();
+      const given = floats(n, prngOf(3)).map((x, i) => (i % d === 2 ? 0 : x) + shifts[i % d]!);
+      given[0] = -0;
+      if (end < n) given[end + 2] = 8;
+      const [x, corrections] = [lab.output(given), lab.output(new Uint8Array(n / 4))];
+      const [s, f, v] = [lab.input(shifts), lab.input(factors), lab.input(inverses)];
+      const columns = storage === 'rows' ? d : lab.input(index);
+      const done = lab.kernels[`${storage}_standardize_reversibly`](
+        n,
+        columns,
+        x,
+        s,
+        f,
+        v,
+        corrections,
+      );
+      assert.is(done, end < n && storage === 'entries' ? end + 2 : end);
+      const want = given.map((value, i) =>
+        i < done ? (value - shifts[i % d]!) * factors[i % d]! : value,
+      );
+      same(lab.f32(x, n), want, 'converted');
+      assert.ok(lab.u8(corrections, n / 4).some(Boolean));
+      lab.kernels[`${storage}_unstandardize`](done, columns, x, s, v, corrections);
+      lab.check(storage);
+      assert.equal(lab.i32(x, n), new Int32Array(given.buffer));
+    }
+  });
+}
 
 onEveryBuild('weights_restore: w · factor; scores of the means stay', (lab) => {
   for (const K of [1, 2, 5]) {

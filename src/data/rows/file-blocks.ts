@@ -109,13 +109,14 @@ function bring(
 function scaleBlock(
   { kernels, arena }: Tools,
   data: Samples,
-  { storage, stride, scale, factors }: Required<SampleFile>['scaled'],
+  { storage, stride, scale, shifts, factors }: Required<SampleFile>['scaled'],
   { block, to }: { readonly block: SampleBlock; readonly to: number },
 ): SampleBlock {
   const { rows, nonzeros, rowStart, index, value, x } = block;
   if (storage === 'csr') {
     const before = arena.i32[rowStart / 4]! * 4;
-    kernels.entries_standardize(nonzeros, index + before, value + before, factors);
+    const values = value + before;
+    kernels.entries_standardize(nonzeros, index + before, values, shifts, factors, values);
     return block;
   }
   call({ kernels }, 'rows_standardize', {
@@ -125,6 +126,7 @@ function scaleBlock(
     stride,
     scale,
     x,
+    shifts,
     factors,
     outStride: data.stride,
     out: to,

@@ -174,6 +174,7 @@ type About = Omit<StateCard, 'identity'>;
 const begunWith = ([state]: Begun['states']) => ({
   hosts: state?.kept.hosts,
   hasAllColumns: state !== undefined && state.occurring !== true,
+  isUncentred: state !== undefined && state.centred !== true,
 });
 
 /**
@@ -339,6 +340,7 @@ export async function openCheckpoint(
   const partitions = partitionsFor(world, least);
   const isSaved = warnLate(job, everyMs, hooks);
   const occurring = !begunWith(states).hasAllColumns;
+  const centred = !begunWith(states).isUncentred;
   return {
     keeping: openRuns(begun, files, {
       everyMs,
@@ -349,7 +351,7 @@ export async function openCheckpoint(
         if (kept.filed && own === undefined) return;
         isSaved();
         const written = new Date().toISOString();
-        writer.put(kept, { ...of, partitions, occurring, written, files: own });
+        writer.put(kept, { ...of, partitions, occurring, centred, written, files: own });
       },
     }),
     announce() {

@@ -31,6 +31,8 @@ export type StateCard = {
   readonly partitions: number;
   /** True if columns that occur in no row were left out. States of earlier versions include them. */
   readonly occurring?: boolean | undefined;
+  /** True if linear models centred the columns that are far from 0. States of earlier versions did not. */
+  readonly centred?: boolean | undefined;
   readonly identity: Identity;
   readonly written: string;
   /** The part files of a large state, which are in its parts folder. */

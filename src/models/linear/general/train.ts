@@ -73,6 +73,7 @@ export async function trainGeneral(session: Session, request: Request): Promise<
   const train = standardizing(
     (own, asked: Request) => solve(own, asked, loss),
     () => 1,
+    ({ l1Ratio }) => l1Ratio > 0,
   );
   const own = withNumber(train);
   if (options.folds === 0) return own(session, request);

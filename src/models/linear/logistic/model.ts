@@ -182,7 +182,11 @@ export const logistic = defineModel({
   state: logisticState,
   perColumn: {},
   train: estimating(
-    standardizing(train, () => 1),
+    standardizing(
+      train,
+      () => 1,
+      ({ l1Ratio, updates }) => l1Ratio > 0 && updates === 'joint',
+    ),
     ({ classes }, { classWeight, positiveWeight }) =>
       classes.length === 2 && classWeight === 'none' && positiveWeight === 1 ? 1 : undefined,
   ),

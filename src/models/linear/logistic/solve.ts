@@ -10,6 +10,7 @@ import { bufferBytes, type Sketched } from '../../contract/needs.ts';
 import { bufferOf, run } from '../../contract/run.ts';
 import { momentBytes } from '../../moments.ts';
 import { areShared, columnsMin, hostsOf, wasSpread } from '../shared/several-hosts.ts';
+import { scaledBytes } from '../shared/scaled-rows.ts';
 import { spreadBytes } from '../shared/spread.ts';
 import {
   canSpread,
@@ -70,7 +71,12 @@ export function lossesNeed(
   const [vectors, width] = [namesOf(options).names.length, widthOf(options)];
   const spread = options.isSpread ? spreadBytes(data, { vectors, width, partitions, hosts }) : 0;
   const scales = asked.standardize ? momentBytes(sketched) : 0;
-  return scales + spread + bufferBytes(logisticSolve, sketched, { options, partitions });
+  return (
+    scales +
+    scaledBytes(data, asked) +
+    spread +
+    bufferBytes(logisticSolve, sketched, { options, partitions })
+  );
 }
 
 /** Results of the last λ. With `machines` (one binary classifier per class) they cover all of them. */

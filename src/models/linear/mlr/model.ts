@@ -30,6 +30,7 @@ import { momentBytes } from '../../moments.ts';
 import { rowsHere } from '../../rows.ts';
 import { explainClass } from '../shared/explain.ts';
 import { estimating } from '../shared/estimates.ts';
+import { scaledBytes } from '../shared/scaled-rows.ts';
 import { standardizing } from '../shared/standardize.ts';
 import { tensorAt } from '../../contract/begin.ts';
 import { beginningWith, type FirstRows } from '../../contract/first-rows.ts';
@@ -297,8 +298,9 @@ export const mlr = defineModel({
   },
   needs(sketched, { intercept, method, solver, batchSize, standardize }) {
     const { data, threads, hosts = 1 } = sketched;
+    const scaling = momentBytes(sketched) + scaledBytes(data, { standardize });
     if (solver === 'sgd') {
-      return momentBytes(sketched) + batchBytes(data, clocksPerPass(data.rows, batchSize));
+      return scaling + batchBytes(data, clocksPerPass(data.rows, batchSize));
     }
     const isLogistic = haveOdds(data);
     const classes = isLogistic ? {} : { classes: data.classes.length };
@@ -309,13 +311,17 @@ export const mlr = defineModel({
     }
     const partitions = batchCut(soloWorld(threads), { data, partitions: undefined });
     const cut = { options: { intercept, method }, partitions };
-    return momentBytes(sketched) + bufferBytes(mlrBatch, sketched, cut);
+    return scaling + bufferBytes(mlrBatch, sketched, cut);
   },
   spreads: canSpread,
   state: mlrState,
   perColumn: { byClass: true },
   train: estimating(
-    standardizing(train, ({ classes }) => classes.length),
+    standardizing(
+      train,
+      ({ classes }) => classes.length,
+      ({ method }) => method === 'ascent',
+    ),
     ({ classes }) => (classes.length > 1 ? classes.length : undefined),
   ),
   explain: explainClass,

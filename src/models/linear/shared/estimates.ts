@@ -41,7 +41,7 @@ function stepOf(data: Samples): number | undefined {
   return Math.ceil(rows / most);
 }
 
-/** Copies every n-th row before training, which may scale the rows in place. */
+/** Copies every n-th row. */
 async function keepRows(session: Session, data: Samples, step: number): Promise<Kept> {
   const { f32, f64, i32 } = session.host.arena;
   const { columns, labels, weights, offsets } = data;

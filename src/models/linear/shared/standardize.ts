@@ -1,161 +1,183 @@
-// --standardize for classifiers and svr. Training sees each column divided by its standard deviation, so the penalty
-// treats columns of any scale alike. The final weights are converted back, so later data needs no scaling. Constant
-// columns get the weight 0. Categories and words are not scaled: the penalty would then hardly restrain the weights of
-// rare ones.
-import type { SampleBlock, Samples } from '../../../data/dataset.ts';
-import { defineProgram, type PartitionWork } from '../../../program/program.ts';
-import type { Session, TrainedModel } from '../../contract/model.ts';
-import type { Train } from '../../contract/learnt.ts';
-import { alikeFlag } from '../../contract/options.ts';
-import { runHere } from '../../contract/run.ts';
-import { storageCode } from '../../rows.ts';
-import { columnScales, spreadOf } from '../../moments.ts';
+// The columns that the solvers of classifiers, svr and generalized linear models see: (x − shift) · factor. The final
+// weights are converted back, so later data needs no conversion.
+//
+//   factor   With --standardize 1 / the standard deviation, so that the penalty treats columns of any scale alike.
+//            Constant columns get the weight 0. Categories and words are not scaled: the penalty would then hardly
+//            restrain the weights of rare ones. A warm start keeps the factors of its model, and so its penalty.
+//   shift    The centre of a column that is far from 0, if the model has an intercept. It does not move the optimum.
+import type { Samples } from '../../../data/dataset.ts';
 import { align } from '../../../memory/address.ts';
-import { call } from '../../call.ts';
+import type { Arena } from '../../../memory/arena.ts';
+import type { Learnt, Train } from '../../contract/learnt.ts';
+import type { Session, TrainedModel, TrainRequest } from '../../contract/model.ts';
+import { alikeFlag } from '../../contract/options.ts';
+import { columnScales, measuredColumns, spreadOf } from '../../moments.ts';
+import { findFarColumns } from './far-columns.ts';
+import { isSmall, withScaledRows } from './scaled-rows.ts';
 
 export const standardizeOption = {
   standardize: alikeFlag('scale columns to the same spread, so that units do not matter'),
 };
 
-/** Entries per kernel call: about a millisecond of work. */
-const chunkEntries = 1 << 19;
-const partitions = 16;
+type Options = { readonly standardize: boolean; readonly intercept: boolean };
 
-type ScaleOptions = {
-  /** 1/deviation of every column, f64; 0 for columns without a scale. */
-  readonly factors: number;
-  /** For dense data: addresses of the scaled blocks, f32 rows of `stride` values. */
-  readonly scaled: readonly number[];
-  readonly stride: number;
+/**
+ * Distance from 0, in standard deviations, from which a column is centred. Coordinate descent with L1 takes twice the
+ * passes at 10, and stalls at 30. The other solvers account for the means themselves, until rounding interferes.
+ */
+const farFrom = { sensitive: 6, others: 250 } as const;
+/** Factors of more columns are not saved: they would be the largest part of model.json. */
+const savedMax = 5_000;
+
+type Scaling = {
+  readonly factors: Float64Array;
+  readonly means: Float64Array;
+  /** The shifts of the columns that are far from 0. */
+  readonly centres: ReadonlyMap<number, number>;
 };
 
-export const standardizeColumns = defineProgram<ScaleOptions, PartitionWork, null>({
-  name: 'standardize-columns',
-  tables: () => [],
-  clocks: () => 1,
-  start: () => null,
-  push(ctx, { partition }) {
-    const { kernels, options } = ctx;
-    const { blocks, storage, columns, stride, scale } = ctx.data as Samples;
-    const { factors } = options;
-    for (let b = partition; b < blocks.length; b += ctx.partitions) {
-      const { rows, nonzeros, rowStart, index, value, x } = blocks[b] as SampleBlock;
-      if (storage === 'csr') {
-        // If a block is split between hosts, this host's entries start after the other hosts' entries.
-        const before = ctx.arena.i32[rowStart / 4]! * 4;
-        const [columnsAt, valuesAt] = [index + before, value + before];
-        for (let done = 0; done < nonzeros; done += chunkEntries) {
-          ctx.poll();
-          const count = Math.min(chunkEntries, nonzeros - done);
-          kernels.entries_standardize(count, columnsAt + 4 * done, valuesAt + 4 * done, factors);
-        }
-        continue;
-      }
-      const out = options.scaled[b] ?? 0;
-      const most = Math.max(1, Math.floor(chunkEntries / columns));
-      for (let done = 0; done < rows; done += most) {
-        ctx.poll();
-        const from = x + done * stride * (storage === 'u8' ? 1 : 4);
-        call(ctx, 'rows_standardize', {
-          storage: storageCode[storage],
-          rows: Math.min(most, rows - done),
-          d: columns,
-          stride,
-          scale,
-          x: from,
-          factors,
-          outStride: options.stride,
-          out: out + done * options.stride * 4,
-        });
-      }
-    }
-  },
-});
-
-/** Factors and means of the columns, f64 in the host's memory. */
-async function placeColumns(session: Session, data: Samples) {
-  const { arena } = session.host;
+/** Factors and means of the columns for --standardize. */
+async function fitFactors(session: Session, { data, from }: TrainRequest<Samples, Options>) {
   const { means, deviations } = await spreadOf(session, data);
   const scales = columnScales(data, { deviations, standardize: true });
-  const place = (values: Float64Array) => {
-    const at = arena.allocate(values.length * 8);
-    arena.f64.set(values, at / 8);
+  // A column that is constant in the rows of a warm start may have a weight, which a factor of 0 would lose.
+  const constant = from === undefined ? 0 : 1;
+  const factors = scales.map((scale, j) => (deviations[j]! > 0 ? scale : constant));
+  const saved = from?.facts['columnScales'];
+  const measured = measuredColumns(data);
+  if (Array.isArray(saved) && saved.length === measured.length && data.allColumns === undefined) {
+    saved.forEach((scale: number, i) => {
+      if (scale > 0) factors[measured[i]!] = scale;
+    });
+  }
+  return { factors, means };
+}
+
+/** The fact `columnScales`: the factors of the measured columns, whose order new categories and words do not change. */
+function saveFactors(data: Samples, factors: Float64Array) {
+  const measured = measuredColumns(data);
+  const isSaved = measured.length <= savedMax && data.allColumns === undefined;
+  return isSaved && { columnScales: measured.map((j) => factors[j]!) };
+}
+
+/** Undefined if the solver can take the rows as they are. */
+async function fitScaling(
+  session: Session,
+  request: TrainRequest<Samples, Options>,
+  distance: number,
+): Promise<Scaling | undefined> {
+  const { data, options, from } = request;
+  // Bytes become floats, which take four times the memory.
+  const isAffordable = options.standardize || data.storage !== 'u8' || isSmall(data);
+  const centres =
+    options.intercept && isAffordable && session.keeping?.isUncentred !== true
+      ? await findFarColumns(session, data, { distance, constants: from !== undefined })
+      : new Map<number, number>();
+  if (options.standardize) return { ...(await fitFactors(session, request)), centres };
+  if (centres.size === 0) return undefined;
+  const means = new Float64Array(data.columns);
+  return { factors: new Float64Array(data.columns).fill(1), means, centres };
+}
+
+/** Writes the vectors of the columns to memory. `means` are those of the shifted columns. */
+function placeScaling(arena: Arena, data: Samples, { factors, means, centres }: Scaling) {
+  const length = align(Math.max(data.columns, data.stride), 4);
+  const place = (value: (j: number) => number) => {
+    const at = arena.allocate(length * 8);
+    for (let j = 0; j < length; j++) arena.f64[at / 8 + j] = j < data.columns ? value(j) : 0;
     return at;
   };
-  const factors = scales.map((scale, j) => (deviations[j]! > 0 ? scale : 0));
-  return { factors: place(factors), means: place(means) };
+  // The shift of a constant column does not change what the solver sees, but lets its values be restored.
+  const shifts = place((j) => (factors[j] === 0 ? Math.fround(means[j]!) : 0));
+  for (const [j, centre] of centres) if (factors[j] !== 0) arena.f64[shifts / 8 + j] = centre;
+  return {
+    shifts,
+    factors: place((j) => factors[j]!),
+    inverses: place((j) => (factors[j]! > 0 ? 1 / factors[j]! : 0)),
+    means: place((j) => means[j]! - arena.f64[shifts / 8 + j]!),
+  };
 }
 
-/** Scales the columns in place. u8 pixels are copied to f32; rows on disk are scaled each time they are read. */
-async function scaleColumns(session: Session, data: Samples, factors: number): Promise<Samples> {
-  const { host } = session;
-  const { storage, columns, blocks } = data;
-  const stride = storage === 'u8' ? align(columns, 4) : data.stride;
-  if (data.spill !== undefined) {
-    const scaled = { storage, stride: data.stride, scale: data.scale, factors };
-    const spill = { ...data.spill, scaled };
-    return storage === 'csr'
-      ? { ...data, spill }
-      : { ...data, storage: 'f32', stride, scale: 1, spill };
-  }
-  const scaled = blocks.map(({ x, rows }) =>
-    storage === 'u8' ? host.arena.allocate(Math.max(16, rows * stride * 4)) : x,
-  );
-  const options = { factors, scaled, stride };
-  await runHere(session, standardizeColumns, { data, options, partitions });
-  if (storage === 'csr') return data;
-  const moved = blocks.map((block, b) => ({ ...block, x: scaled[b] ?? 0 }));
-  return { ...data, storage: 'f32', stride, scale: 1, blocks: moved };
+/** The part of the score of output k that the centres have. `weights`: `width` f32 for each original column. */
+function scoreCentres(
+  { f32 }: Arena,
+  centres: Scaling['centres'],
+  { weights, width, k }: Readonly<Record<'weights' | 'width' | 'k', number>>,
+): number {
+  let score = 0;
+  for (const [j, centre] of centres) score += centre * f32[weights / 4 + j * width + k]!;
+  return score;
 }
 
-/** Converts a warm-start model's weights from the original columns to the scaled ones. */
-function scaledModel(
-  { host }: Session,
-  from: TrainedModel,
-  { factors, means, classes }: { factors: number; means: number; classes: number },
-): TrainedModel {
+type Placed = ReturnType<typeof placeScaling> &
+  Pick<Scaling, 'centres'> & { readonly width: number };
+
+/** Converts a warm-start model from the original columns to those that the solver sees. */
+function convertModel({ host }: Session, from: TrainedModel, placed: Placed): TrainedModel {
   const { arena, kernels } = host;
+  const { inverses, means, centres, width } = placed;
+  const weights = from.tensors.find(({ name }) => name === 'weights')?.at ?? 0;
+  const shift = (k: number) => scoreCentres(arena, centres, { weights, width, k });
   const tensors = from.tensors.map((tensor) => {
-    if (tensor.name !== 'weights') return tensor;
-    const columns = tensor.shape[0] ?? 0;
-    const [inverse, work] = [arena.allocate(columns * 8), arena.allocate(classes * 8)];
-    for (let j = 0; j < columns; j++) {
-      const factor = arena.f64[factors / 8 + j]!;
-      arena.f64[inverse / 8 + j] = factor > 0 ? 1 / factor : 0;
+    const [length = 0] = tensor.shape;
+    if (tensor.name === 'intercept' && length > 0) {
+      const at = arena.allocate(length * 4);
+      for (let k = 0; k < length; k++)
+        arena.f32[at / 4 + k] = arena.f32[tensor.at / 4 + k]! + shift(k);
+      return { ...tensor, at };
     }
-    const at = arena.allocate(columns * classes * 4);
-    arena.copy(at, tensor.at, columns * classes * 4);
-    kernels.weights_restore(columns, classes, inverse, means, at, 0, work);
+    if (tensor.name !== 'weights') return tensor;
+    const at = arena.allocate(length * width * 4);
+    arena.copy(at, tensor.at, length * width * 4);
+    kernels.weights_restore(length, width, inverses, means, at, 0, arena.allocate(width * 8));
     return { ...tensor, at };
   });
-  return { ...from, tensors };
+  // Models of numbers have their intercept as a fact.
+  const { intercept } = from.facts;
+  const facts =
+    typeof intercept === 'number' ? { ...from.facts, intercept: intercept + shift(0) } : from.facts;
+  return { ...from, facts, tensors };
 }
 
-/** Wraps `train` to support `--standardize`. `width` returns the number of weights per column. */
-export function standardizing<Values extends { readonly standardize: boolean }>(
+/** Converts the solver's weights and intercepts to the original columns, in place. */
+function restoreWeights({ host }: Session, data: Samples, result: Learnt, placed: Placed): void {
+  const { arena, kernels } = host;
+  const { factors, means, centres, width } = placed;
+  const { weights = 0, intercept = 0 } = result.tensors as Readonly<Record<string, number>>;
+  const intercepts = result.facts['intercept'] === true ? intercept : 0;
+  const work = arena.allocate(width * 8);
+  kernels.weights_restore(data.columns, width, factors, means, weights, intercepts, work);
+  for (let k = 0; k < width && centres.size > 0; k++) {
+    arena.f32[intercepts / 4 + k]! -= scoreCentres(arena, centres, { weights, width, k });
+  }
+}
+
+/**
+ * Wraps `train` to support `--standardize`, and columns far from 0. `width` returns the number of weights per column;
+ * `isSensitive` is true if the solver slows down as soon as a column is not centred.
+ */
+export function standardizing<Values extends Options>(
   train: Train<Values>,
   width: (data: Samples, options: Values) => number,
+  isSensitive: (options: Values) => boolean = () => false,
 ): Train<Values> {
   return async (session, request) => {
-    const { data, options } = request;
-    if (!options.standardize) return train(session, request);
-    const { factors, means } = await placeColumns(session, data);
-    const scaled = await scaleColumns(session, data, factors);
-    const plain = { ...options, standardize: false };
-    const classes = width(data, options);
-    const learnt = await train(session, {
-      ...request,
-      data: scaled,
-      options: plain,
-      ...(request.from && {
-        from: scaledModel(session, request.from, { factors, means, classes }),
+    const { data, options, from } = request;
+    const distance = farFrom[isSensitive(options) ? 'sensitive' : 'others'];
+    const scaling = await fitScaling(session, request, distance);
+    if (scaling === undefined) return train(session, request);
+    const transform = placeScaling(session.host.arena, data, scaling);
+    const placed = { ...transform, centres: scaling.centres, width: width(data, options) };
+    const result = await withScaledRows(session, data, transform, (scaled) =>
+      train(session, {
+        ...request,
+        data: scaled,
+        options: { ...options, standardize: false },
+        ...(from && { from: convertModel(session, from, placed) }),
       }),
-    });
-    const { weights = 0, intercept = 0 } = learnt.tensors as Readonly<Record<string, number>>;
-    const { arena, kernels } = session.host;
-    const offsets = learnt.facts['intercept'] === true ? intercept : 0;
-    const work = arena.allocate(classes * 8);
-    kernels.weights_restore(data.columns, classes, factors, means, weights, offsets, work);
-    return learnt;
+    );
+    restoreWeights(session, data, result, placed);
+    const saved = options.standardize && saveFactors(data, scaling.factors);
+    return { ...result, facts: { ...result.facts, ...saved } };
   };
 }

@@ -17,6 +17,7 @@ import { requireClasses, warnOfNumbers } from '../../contract/labels.ts';
 import type { Session, TrainRequest } from '../../contract/model.ts';
 import { largestGap, type ValuesOf } from '../../contract/options.ts';
 import { weightsFrom } from '../shared/class-weights.ts';
+import { scaledBytes } from '../shared/scaled-rows.ts';
 import { standardizing } from '../shared/standardize.ts';
 import { svmState } from '../stored.ts';
 import { calibrate } from './calibrate.ts';
@@ -141,11 +142,13 @@ export const svm = defineModel({
     return kernel === 'linear' ? undefined : '--kernel rbf keeps rows';
   },
   needs: (sketched, options) =>
+    scaledBytes(sketched.data, options) +
     marginNeeds(sketched, {
       task: options.multiClass === 'crammer-singer' ? 'together' : 'rest',
       squared: lossOf(options) === 'squared',
       folds: options.calibrationFolds,
-    }) + (options.multiClass === 'coupled' ? coupleBytes(sketched.data) : 0),
+    }) +
+    (options.multiClass === 'coupled' ? coupleBytes(sketched.data) : 0),
   state: svmState,
   perColumn: { keepsAll: ({ kernel }) => kernel !== 'linear' },
   train: trainAny,

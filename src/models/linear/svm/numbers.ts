@@ -19,6 +19,7 @@ import {
   withNumber,
 } from '../shared/numbers.ts';
 import { oneHostFor } from '../shared/several-hosts.ts';
+import { scaledBytes } from '../shared/scaled-rows.ts';
 import { standardizing } from '../shared/standardize.ts';
 import { svrOptions } from './options.ts';
 import { defaultPasses, defaultTolerance, marginNeeds, solveMargin } from './solve.ts';
@@ -95,6 +96,7 @@ export const svr = defineModel({
     return interval === undefined ? undefined : '--interval keeps rows';
   },
   needs: (sketched, options) =>
+    scaledBytes(sketched.data, options) +
     marginNeeds(sketched, { task: 'numbers', squared: isSquared(options) }),
   perColumn: {},
   train: withInterval(train),

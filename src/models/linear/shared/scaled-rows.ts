@@ -1,0 +1,199 @@
+// Gives a training rows whose values are (x − shift) · factor, and leaves the loaded rows as they were, bit for bit.
+//
+//   rows on disk       converted each time they are read
+//   small data, bytes  copied
+//   large data         borrowed: converted in place, and restored when the training ends, however it ends. That takes
+//                      2 bits a value (assembly/linear/standardize.ts). A block that they cannot restore is copied.
+import type { SampleBlock, Samples } from '../../../data/dataset.ts';
+import { align } from '../../../memory/address.ts';
+import { defineProgram, type Context, type PartitionWork } from '../../../program/program.ts';
+import { call } from '../../call.ts';
+import type { Session } from '../../contract/model.ts';
+import { entriesOf, runHere } from '../../contract/run.ts';
+import { storageCode } from '../../rows.ts';
+
+/** Values per kernel call: about a millisecond of work. */
+const chunkValues = 1 << 19;
+const partitions = 16;
+/** Data with at most this many values is copied: 8 MiB. */
+const copiedMax = 1 << 21;
+
+export const isSmall = (data: Samples): boolean => entriesOf(data) <= copiedMax;
+
+/** Bytes that --standardize takes beside the f32 rows in memory. */
+export function scaledBytes(
+  data: Samples,
+  { standardize }: { readonly standardize: boolean },
+): number {
+  if (!standardize || data.spill !== undefined) return 0;
+  return isSmall(data) ? 4 * entriesOf(data) : entriesOf(data) / 4;
+}
+
+/** Addresses of f64 for each column, padded with 0 to a multiple of 4. `inverses`: 1 / factor, or 0. */
+export type ColumnTransform = Readonly<Record<'shifts' | 'factors' | 'inverses', number>>;
+
+type Task = ColumnTransform & {
+  readonly kind: 'copy' | 'borrow' | 'restore';
+  /** For each block, the address of its copy or of its corrections; 0 skips the block. */
+  readonly addresses: readonly number[];
+  /** Address of an i32 for each block: the number of its values that are converted in place. */
+  readonly converted: number;
+};
+type Tools = Pick<Context<unknown>, 'arena' | 'kernels' | 'poll'>;
+type Step = (tools: Tools, data: Samples, task: Task, b: number) => void;
+
+const floatStride = ({ storage, columns, stride }: Samples): number =>
+  storage === 'u8' ? align(columns, 4) : stride;
+
+const countValues = (data: Samples, { rows, nonzeros }: SampleBlock): number =>
+  data.storage === 'csr' ? nonzeros : rows * floatStride(data);
+
+/** Bytes before a sparse block's entries: if it is split between hosts, those of lower ranks come first. */
+const bytesBefore = ({ arena }: Pick<Tools, 'arena'>, { rowStart }: SampleBlock): number =>
+  arena.i32[rowStart / 4]! * 4;
+
+/** Values per kernel call; whole rows if they are dense. */
+function chunkSize(data: Samples): number {
+  if (data.storage === 'csr') return chunkValues;
+  const stride = floatStride(data);
+  return stride * Math.max(1, Math.floor(chunkValues / stride));
+}
+
+/** Addresses of the column indices (0 for dense rows) and the f32 values of a block, from value `first` on. */
+function locateValues(tools: Tools, data: Samples, block: SampleBlock, first: number) {
+  if (data.storage !== 'csr') return [0, block.x + 4 * first] as const;
+  const skipped = bytesBefore(tools, block) + 4 * first;
+  return [block.index + skipped, block.value + skipped] as const;
+}
+
+const copyBlock: Step = (tools, data, { shifts, factors, addresses }, b) => {
+  const { storage, columns: d, stride, scale } = data;
+  const block = data.blocks[b]!;
+  const [total, size, outStride] = [countValues(data, block), chunkSize(data), floatStride(data)];
+  for (let first = 0; first < total; first += size) {
+    tools.poll();
+    const [count, out] = [Math.min(size, total - first), addresses[b]! + 4 * first];
+    if (storage === 'csr') {
+      const [index, value] = locateValues(tools, data, block, first);
+      tools.kernels.entries_standardize(count, index, value, shifts, factors, out);
+      continue;
+    }
+    const x = block.x + (first / outStride) * stride * (storage === 'u8' ? 1 : 4);
+    const given = { storage: storageCode[storage], rows: count / outStride, d, stride, scale, x };
+    call(tools, 'rows_standardize', { ...given, shifts, factors, outStride, out });
+  }
+};
+
+const restoreBlock: Step = (tools, data, { shifts, inverses, addresses, converted }, b) => {
+  const { arena, kernels } = tools;
+  const [cell, size] = [converted / 4 + b, chunkSize(data)];
+  while (arena.i32[cell]! > 0) {
+    tools.poll();
+    const end = arena.i32[cell]!;
+    const first = size * Math.floor((end - 1) / size);
+    const [index, value] = locateValues(tools, data, data.blocks[b]!, first);
+    const rest = [value, shifts, inverses, addresses[b]! + first / 4] as const;
+    if (data.storage === 'csr') kernels.entries_unstandardize(end - first, index, ...rest);
+    else kernels.rows_unstandardize(end - first, data.stride, ...rest);
+    arena.i32[cell] = first;
+  }
+};
+
+/** Converts a block in place, or leaves it as it is if it could not be restored. */
+const borrowBlock: Step = (tools, data, task, b) => {
+  const { arena, kernels } = tools;
+  const { shifts, factors, inverses, addresses, converted } = task;
+  const block = data.blocks[b]!;
+  const [total, size] = [countValues(data, block), chunkSize(data)];
+  arena.clear(addresses[b]!, Math.ceil(total / 4));
+  for (let first = 0; first < total; first += size) {
+    tools.poll();
+    const count = Math.min(size, total - first);
+    const [index, value] = locateValues(tools, data, block, first);
+    const rest = [value, shifts, factors, inverses, addresses[b]! + first / 4] as const;
+    const done =
+      data.storage === 'csr'
+        ? kernels.entries_standardize_reversibly(count, index, ...rest)
+        : kernels.rows_standardize_reversibly(count, data.stride, ...rest);
+    arena.i32[converted / 4 + b] = first + done;
+    if (done < count) return restoreBlock(tools, data, task, b);
+  }
+};
+
+const steps = { copy: copyBlock, borrow: borrowBlock, restore: restoreBlock };
+
+export const standardizeColumns = defineProgram<Task, PartitionWork, null>({
+  name: 'standardize-columns',
+  tables: () => [],
+  clocks: () => 1,
+  start: () => null,
+  push(ctx, { partition }) {
+    const [data, task] = [ctx.data as Samples, ctx.options];
+    for (let b = partition; b < data.blocks.length; b += ctx.partitions) {
+      if (task.addresses[b] !== 0) steps[task.kind](ctx, data, task, b);
+    }
+  },
+});
+
+const withFloats = (data: Samples): Samples =>
+  data.storage === 'csr' ? data : { ...data, storage: 'f32', stride: floatStride(data), scale: 1 };
+
+/** The data with converted copies of the blocks for which `isCopied` holds. */
+async function copyBlocks(
+  session: Session,
+  data: Samples,
+  transform: ColumnTransform,
+  isCopied: (b: number) => boolean,
+): Promise<Samples> {
+  const { host } = session;
+  const addresses = data.blocks.map((block, b) =>
+    isCopied(b) ? host.arena.allocate(countValues(data, block) * 4 + 16) : 0,
+  );
+  const options: Task = { ...transform, kind: 'copy', addresses, converted: 0 };
+  if (addresses.some(Boolean))
+    await runHere(session, standardizeColumns, { data, options, partitions });
+  const blocks = data.blocks.map((block, b) => {
+    const at = addresses[b]!;
+    if (at === 0) return block;
+    return data.storage === 'csr'
+      ? { ...block, value: at - bytesBefore(host, block) }
+      : { ...block, x: at };
+  });
+  return { ...withFloats(data), blocks };
+}
+
+/** Calls `use` with the converted rows, which are valid until it returns. */
+export async function withScaledRows<T>(
+  session: Session,
+  data: Samples,
+  transform: ColumnTransform,
+  use: (scaled: Samples) => Promise<T>,
+): Promise<T> {
+  const { arena, kernels } = session.host;
+  const { storage, stride, scale, blocks, spill } = data;
+  if (spill !== undefined) {
+    const scaled = { storage, stride, scale, shifts: transform.shifts, factors: transform.factors };
+    return use({ ...withFloats(data), spill: { ...spill, scaled } });
+  }
+  if (storage === 'u8' || isSmall(data)) {
+    return use(await copyBlocks(session, data, transform, () => true));
+  }
+  const addresses = blocks.map((block) => arena.allocate(Math.ceil(countValues(data, block) / 4)));
+  const converted = arena.allocate(blocks.length * 4);
+  arena.clear(converted, blocks.length * 4);
+  const restore: Task = { ...transform, kind: 'restore', addresses, converted };
+  const runTask = (options: Task) =>
+    runHere(session, standardizeColumns, { data, options, partitions });
+  try {
+    await runTask({ ...restore, kind: 'borrow' });
+    const isLeft = (b: number) => arena.i32[converted / 4 + b] === 0;
+    const result = await use(await copyBlocks(session, data, transform, isLeft));
+    await runTask(restore);
+    return result;
+  } finally {
+    // After a failure or an abort the workers start no run, so this thread restores what is left.
+    blocks.forEach((_, b) =>
+      restoreBlock({ arena, kernels, poll: () => undefined }, data, restore, b),
+    );
+  }
+}
