@@ -2,6 +2,7 @@
 import { configError, SystemError } from '../base/errors.ts';
 import { dayText } from '../base/day-text.ts';
 import { softmax } from '../base/softmax.ts';
+import { findWeightColumn } from '../data/preprocessing.ts';
 import { predictsDates, type Schema } from '../data/table/schema.ts';
 import { tensorsOf, type Tensors } from '../data/tensors.ts';
 import { decide } from '../judging/operating-point.ts';
@@ -33,7 +34,7 @@ type Open = (facts: never, tensors: Tensors) => Scorer;
 type Ends = (row: ArrayLike<number>, value: number) => readonly [low: number, high: number];
 type OpenEnds = (facts: never, tensors: Tensors) => Ends | undefined;
 
-function encoderOf({ schema, features }: Facts): (row: Given) => ArrayLike<number> {
+function createReader({ schema, features }: Facts): (row: Given) => Float32Array | number[] {
   const isNamed = schema?.features.every(({ name }) => name !== '') === true;
   const read = isNamed && openRows(schema, features);
   return (row) => {
@@ -49,6 +50,11 @@ function encoderOf({ schema, features }: Facts): (row: Given) => ArrayLike<numbe
     if (wrong < 0) return numbers;
     throw configError(`row[${wrong}] must be a finite number`, row[wrong]);
   };
+}
+
+function encoderOf(facts: Facts): (row: Given) => ArrayLike<number> {
+  const [read, column] = [createReader(facts), findWeightColumn(facts)];
+  return column === undefined ? read : (row) => read(row).fill(0, column, column + 1);
 }
 
 /** Models whose output is the prediction: one number, or several. */

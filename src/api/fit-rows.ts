@@ -7,7 +7,7 @@ import type { Defined } from '../models/contract/define.ts';
 import { refuseNumbers } from '../models/contract/labels.ts';
 import type { Session } from '../models/contract/model.ts';
 import type { Metrics, ModelOptions, OptionTable } from '../models/contract/options.ts';
-import { rowColumnsIn } from '../models/contract/row-columns.ts';
+import { selectRowColumns } from '../models/contract/row-columns.ts';
 import { withWanted } from '../jobs/wanted.ts';
 import { optionsOf, withDefaults, type FitOptions } from './estimator.ts';
 import { requestFrom, takeOut, type Fitted } from './fitted.ts';
@@ -109,7 +109,7 @@ export async function fitRows(
     table: fit.table,
     coded: model.coded,
     group: model.groupBy?.(options),
-    rowColumns: rowColumnsIn(options),
+    ...selectRowColumns(model, options),
     ...(Array.isArray(given.targets) && { several: given.targets as readonly string[] }),
   };
   const terms = { ...how, ...('choose' in model && { again: { ...how, coded: true } }) };

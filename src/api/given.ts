@@ -5,6 +5,8 @@
 //   its turn                                           └──> Samples in the arena
 import { configError, SystemError } from '../base/errors.ts';
 import type { Samples, Target } from '../data/dataset.ts';
+import { prepareLocalRows } from '../data/load/row-columns.ts';
+import { clearWeightColumn } from '../data/rows/columns.ts';
 import { cellName, decimalOf } from '../data/table/schema.ts';
 import type { Session } from '../models/contract/model.ts';
 import { onThreads, type FitOptions } from './estimator.ts';
@@ -111,7 +113,7 @@ function prepareNumbers({ X, y, targets: lists }: Given, { labels, like }: How):
   return { ...known, targets, classes };
 }
 
-function placeNumbers({ host: { arena } }: Session, prepared: Prepared, { labels }: How): Placed {
+function placeLabelled({ host: { arena } }: Session, prepared: Prepared, { labels }: How): Placed {
   const { X, targets, classes, notes, several } = prepared;
   const read = { notes, warnings: [] };
   const isNumber = labels === 'number' && several === undefined;
@@ -136,6 +138,22 @@ function placeNumbers({ host: { arena } }: Session, prepared: Prepared, { labels
     };
   });
   return { data: { ...data, labels: 'none', targets: placed }, read, classes };
+}
+
+/** Places rows of numbers, and treats their weight column as the readers of files do. */
+async function placeNumbers(session: Session, prepared: Prepared, how: How): Promise<Placed> {
+  const { arena } = session.host;
+  const placed = placeLabelled(session, prepared, how);
+  if (how.rowColumns === undefined) {
+    return { ...placed, data: await clearWeightColumn(arena, placed.data, how.like) };
+  }
+  const { data, notes, warnings } = await prepareLocalRows(arena, placed.data, how);
+  const kept = new Set(data.classes);
+  return {
+    data,
+    read: { notes: [...prepared.notes, ...notes], warnings },
+    classes: placed.classes.filter((label) => kept.has(String(label))),
+  };
 }
 
 function prepareRows({ X, y }: Given, { like, check }: How): Promise<TableText> {
@@ -195,8 +213,8 @@ export async function onGiven<T>(
   if (job === 'fit') checkCount(isRows(given.X) ? given.X.length : rowsOf(given.X));
   if (!isRows(given.X)) {
     const prepared = prepareNumbers(given, how);
-    return onThreads(job, options, prepared, (_, session, own) =>
-      body(session, placeNumbers(session, own, how)),
+    return onThreads(job, options, prepared, async (_, session, own) =>
+      body(session, await placeNumbers(session, own, how)),
     );
   }
   let text: Promise<TableText> | undefined = prepareRows(given, how);

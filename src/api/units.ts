@@ -4,7 +4,8 @@
 import type { Samples } from '../data/dataset.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { OptionTable } from '../models/contract/options.ts';
-import { columnOf, takeSamples } from '../models/subset.ts';
+import { columnOf } from '../data/rows/columns.ts';
+import { takeSamples } from '../models/subset.ts';
 
 /** Number of rows sampled to estimate a column's scale. */
 const rowsMax = 1000;

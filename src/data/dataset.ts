@@ -166,18 +166,28 @@ export type Samples = {
   /** Time of each row, in any unit, for splits into past and future. If set, this host has all rows. */
   readonly times?: Float32Array;
   /**
-   * Weights of this host's rows, f64 at `at`; absent if all rows weigh the same. They are normalised to a mean of 1,
-   * except for a model that adds them up. `total`: sum of the stored weights over all rows. `sum`: sum of the original
-   * weights. `column`: the data column that they came from, if any.
+   * Weights of this host's rows, f64 at `at`; absent if all rows weigh the same. They are loaded as numbers of rows
+   * (load/weight-scale.ts), and a model may get them in another scale (models/contract/weighing.ts).
    */
   readonly weights?: {
     readonly at: number;
+    /** Sum of the stored weights over all hosts. */
     readonly total: number;
+    /** Number of rows that the weights stand for. */
     readonly sum: number;
-    readonly column: number | undefined;
+    /** The given weight that counts as one row; default 1. */
+    readonly unit?: number;
+    /** See `WeightRules`. */
+    readonly legacy?: true;
   };
-  /** Address of an f64 for each of this host's rows, which is added to the row's score. */
+  /** The column that had the weights, if it keeps its place. It is 0 here and in all later data. */
+  readonly weightColumn?: number;
+  /** Address of an f64 for each of this host's rows, which is added to the row's score: the log of its exposure. */
   readonly offsets?: number;
+  /** The column that had the exposures. It is 0 in the training set. */
+  readonly exposureColumn?: number;
+  /** The 0-based position of each row in its source, if rows of weight 0 were dropped and this host has all others. */
+  readonly rowNumbers?: Int32Array;
   readonly blocks: readonly SampleBlock[];
   /**
    * The spill file, if the data is not in memory. The blocks' `x`, `index` and `value` are then positions in this file

@@ -14,6 +14,7 @@ import type { Format, Probe } from './probe/shapes.ts';
 import type { SamplesOptions, LoadedSamples } from './load/sample-options.ts';
 import type { IdxArrays } from './tasks.ts';
 import { sumOf } from './lists.ts';
+import { clearWeightColumn } from './rows/columns.ts';
 import { tellIdle } from './open/look.ts';
 
 export type { Host, Watch } from './load/session.ts';
@@ -124,7 +125,12 @@ export async function samplesIn(
   options: SamplesOptions,
 ): Promise<LoadedSamples> {
   const samples = await readSamples(session, paths, options);
-  const { like } = options;
+  const { like, rowColumns = {} } = options;
+  const [option] = Object.keys(rowColumns);
+  if (samples.format === 'images' && option !== undefined) {
+    const rule = `--${option} must name a column of the data, and ${paths[0]} has images`;
+    throw new SystemError('ERR_CONFIG', `${rule}: leave it out`);
+  }
   // Tables and images both store a pixel as a byte, but only images scale it to 0…1. Use the training data's scale.
   const arePixels = like?.storage === 'u8' && samples.storage === 'u8';
   return arePixels ? { ...samples, scale: like.scale } : samples;
@@ -162,7 +168,12 @@ async function readSamples(
   tellOthers(session, first, options);
   if (first.format === 'images') return loadImages(session, paths, options);
   const load = await loaders[first.format as keyof typeof loaders]();
-  return load(session, probes, withTexts(options, first));
+  const complete = withTexts(options, first);
+  if (options.rowColumns === undefined || compared) {
+    return clearWeightColumn(session.arena, await load(session, probes, complete), like);
+  }
+  const { loadWithRowColumns } = await import('./load/weighted-files.ts');
+  return loadWithRowColumns(session, { load, probes, options: complete });
 }
 
 /**

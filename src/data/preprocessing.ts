@@ -6,7 +6,7 @@ import type { Corpus, Dataset, Ratings, Samples } from './dataset.ts';
 type Variants = {
   readonly samples: Pick<
     Samples,
-    'storage' | 'columns' | 'base' | 'classes' | 'scale' | 'schema' | 'image'
+    'storage' | 'columns' | 'base' | 'classes' | 'scale' | 'schema' | 'image' | 'weightColumn'
   >;
   readonly corpus: Pick<
     Corpus,
@@ -44,8 +44,24 @@ function extractIds({ facts, tensors }: Saved['ratings']): Variants['ratings'] {
   return { users, items, userBase, itemBase, ...(columns && { columns }), ...texts };
 }
 
+/** The place of the weight column. Earlier releases marked it only in the schema, as a number that files may lack. */
+export function findWeightColumn(facts: WithFacts['facts']) {
+  const { schema, exposure } = facts as Pick<Samples, 'schema'> & { readonly exposure?: number };
+  const [target] = (facts['targets'] ?? []) as readonly WithFacts[];
+  const exposed = exposure ?? target?.facts['exposure'];
+  const column = schema?.features.find(
+    ({ kind, aside, to }) => kind === 'number' && aside === true && to !== exposed,
+  );
+  return (facts['weightColumn'] as number | undefined) ?? column?.to;
+}
+
 const extractors: { readonly [Kind in keyof Saved]: (saved: Saved[Kind]) => Variants[Kind] } = {
-  samples: ({ facts }) => ({ ...facts, columns: facts['features'] }) as Variants['samples'],
+  samples: ({ facts }) =>
+    ({
+      ...facts,
+      weightColumn: findWeightColumn(facts),
+      columns: facts['features'],
+    }) as Variants['samples'],
   corpus: ({ facts }) =>
     ({ classes: [], vocabulary: [], ...facts }) as unknown as Variants['corpus'],
   ratings: extractIds,

@@ -73,6 +73,7 @@ export type Reading = Pick<
   | 'coded'
   | 'group'
   | 'rowColumns'
+  | 'weightRules'
   | 'several'
 > &
   Pick<RatingsOptions, 'values' | 'repeated' | 'everyLine'> & {

@@ -94,6 +94,8 @@ export type TrainJob = {
   readonly memory?: number | undefined;
   /** Directory of the saved model that training continues from. */
   readonly warmStart?: string | undefined;
+  /** The job continues a checkpoint from before sample weights were taken out of the data: see `WeightRules`. */
+  readonly legacyWeights?: true;
   /** Standardise the columns of a table if their units differ: see alike.ts. */
   readonly alike?: true | undefined;
   /** Columns with the group and the time of each row. */

@@ -66,7 +66,11 @@ async function statesOf(job: TrainJob, world: World, hooks: JobHooks): Promise<B
 /** The job for a resumed training. Options that were not given keep the defaults of the original run. */
 function asBegun(typedJob: TrainJob, begun: Begun | undefined): TrainJob {
   const { typed } = typedJob;
-  const job = { ...typedJob, ...(begun?.from !== undefined && { warmStart: begun.from }) };
+  const job = {
+    ...typedJob,
+    ...(begun?.from !== undefined && { warmStart: begun.from }),
+    ...(begun?.legacyWeights && { legacyWeights: true as const }),
+  };
   // Library calls have no `typed` list, so every option with a value counts as given.
   const isGiven = (name: string) => typed?.includes(name) ?? job.options[name] !== undefined;
   const kept = Object.entries(begun?.defaults ?? {}).filter(([name]) => !isGiven(name));

@@ -11,7 +11,7 @@ import type { Arena } from '../memory/arena.ts';
 import { readTrueLabels } from '../models/contract/evaluate.ts';
 import type { Model, Session, TrainRequest } from '../models/contract/model.ts';
 import { categoriesOf, copiesIn, firstCopies, type Copies, type Grouping } from './row-groups.ts';
-import { columnOf } from '../models/subset.ts';
+import { columnOf } from '../data/rows/columns.ts';
 import { tryTraining } from './held-back.ts';
 import type { OtherRows } from './unseen-types.ts';
 

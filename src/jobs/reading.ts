@@ -10,9 +10,9 @@ import type {
   TrainRequest,
   LooseModel,
 } from '../models/contract/model.ts';
-import { rowColumnsIn } from '../models/contract/row-columns.ts';
+import { selectRowColumns } from '../models/contract/row-columns.ts';
 import { withWanted } from './wanted.ts';
-import { columnOf } from '../models/subset.ts';
+import { columnOf } from '../data/rows/columns.ts';
 import type { JobHost } from '../supervisor/host.ts';
 import { readBoth, withLoaders, type Reading } from './input.ts';
 import { readValidation } from './validation.ts';
@@ -35,12 +35,10 @@ export function termsOf(
   const { coded } = model;
   const wanted = model.labelsBy?.(given) ?? model.labels;
   const group = model.groupBy?.(given);
-  const rowColumns = rowColumnsIn(given);
   return {
     ...(wanted !== undefined && { labels: wanted }),
     ...(coded !== undefined && { coded }),
     ...(group !== undefined && { group }),
-    ...(rowColumns !== undefined && { rowColumns }),
     ...(model.several === true && wanted !== 'none' && !group && { several: true }),
   };
 }
@@ -96,6 +94,8 @@ export async function readFor(host: JobHost, model: LooseModel, asked: Asked): P
     input: isRanked || group ? job.input : withoutGroup(job),
     ...group,
     ...terms,
+    ...selectRowColumns(model, job.options),
+    ...(job.legacyWeights && { weightRules: { ...model.weightRules, legacy: true } }),
     whole: model.whole,
     ids: model.ids,
     ...(job.spill !== undefined && { spill: { directory: job.spill } }),

@@ -11,7 +11,7 @@ import type { FeatureColumn } from '../data/table/schema.ts';
 import { countText } from '../judging/words.ts';
 import type { Arena } from '../memory/arena.ts';
 import { truthOf } from '../models/contract/evaluate.ts';
-import { columnOf } from '../models/subset.ts';
+import { columnOf } from '../data/rows/columns.ts';
 import { categoriesOf, cellsIn, visitCells } from './row-groups.ts';
 
 /**

@@ -122,7 +122,7 @@ export async function momentsOf(session: Session, data: Samples): Promise<Column
   });
   const of = (cell: number) => (column: number) => cells[column * momentCells + cell] ?? 0;
   const [count, squares] = [of(0), of(2)];
-  // Sparse rows may store explicit zeros, as in the weight column during training.
+  // Sparse rows may store explicit zeros.
   return { count: (column) => (squares(column) > 0 ? count(column) : 0), sum: of(1), squares };
 }
 

@@ -38,53 +38,6 @@ export function rowFacts(arena: Arena, data: Samples): RowFacts {
   };
 }
 
-/** The numbers of a column, over the rows on this host. */
-export function columnOf(
-  { i32, f32, u8 }: Arena,
-  { blocks, storage, stride, scale, rows }: Samples,
-  column: number,
-): Float32Array {
-  const values = new Float32Array(rows);
-  let row = 0;
-  for (const block of blocks) {
-    for (let i = 0; i < block.rows; i++, row++) {
-      if (storage === 'u8') values[row] = u8[block.x + i * stride + column]! * scale;
-      else if (storage === 'f32') values[row] = f32[block.x / 4 + i * stride + column]!;
-      else {
-        const end = i32[block.rowStart / 4 + i + 1]!;
-        for (let entry = i32[block.rowStart / 4 + i]!; entry < end; entry++) {
-          if (i32[block.index / 4 + entry] === column) values[row] = f32[block.value / 4 + entry]!;
-        }
-      }
-    }
-  }
-  return values;
-}
-
-/** Sets a column to 0 in the rows on this host. Returns a function that restores the column. */
-export function hideColumn(
-  { i32, f32, u8 }: Arena,
-  { blocks, storage, stride }: Samples,
-  column: number,
-): () => void {
-  const cells = storage === 'u8' ? u8 : f32;
-  const places: number[] = [];
-  for (const { rows, x, rowStart, index, value } of blocks) {
-    if (storage !== 'csr') {
-      const first = x / cells.BYTES_PER_ELEMENT + column;
-      for (let i = 0; i < rows; i++) places.push(first + i * stride);
-      continue;
-    }
-    const [from, to] = [i32[rowStart / 4]!, i32[rowStart / 4 + rows]!];
-    for (let entry = from; entry < to; entry++) {
-      if (i32[index / 4 + entry] === column) places.push(value / 4 + entry);
-    }
-  }
-  const values = places.map((place) => cells[place]!);
-  for (const place of places) cells[place] = 0;
-  return () => places.forEach((place, i) => (cells[place] = values[i]!));
-}
-
 /** Copies the targets and sparse entries of rows. `valuesOf`: address of a block's values; absent for dense rows. */
 function takeEntries<Block extends Pick<SampleBlock, 'target' | 'rowStart' | 'index'>>(
   { i32, u8, allocate }: Arena,
@@ -144,7 +97,7 @@ export function takeSamples(arena: Arena, data: Samples, rows: ArrayLike<number>
       arena.copy(x + i * rowBytes, from, rowBytes);
     });
   }
-  const { groups, times, weights, offsets, targets } = data;
+  const { groups, times, weights, offsets, targets, rowNumbers } = data;
   const takeTarget = (target: Target): Target => {
     const place = room(count * 4);
     for (let i = 0; i < count; i++) i32[place / 4 + i] = i32[target.place / 4 + rows[i]!]!;
@@ -155,10 +108,10 @@ export function takeSamples(arena: Arena, data: Samples, rows: ArrayLike<number>
     for (let i = 0; i < count; i++) f64[at / 8 + i] = f64[from / 8 + rows[i]!]!;
     return at;
   };
-  const weigh = ({ at: from, total, sum, column }: NonNullable<Samples['weights']>) => {
-    const at = taken(from);
-    const left = f64.subarray(at / 8, at / 8 + count).reduce((all, weight) => all + weight, 0);
-    return { at, total: left, sum: (sum * left) / total, column };
+  const weigh = (all: NonNullable<Samples['weights']>) => {
+    const at = taken(all.at);
+    const left = f64.subarray(at / 8, at / 8 + count).reduce((sum, weight) => sum + weight, 0);
+    return { ...all, at, total: left, sum: (all.sum * left) / all.total };
   };
   return {
     ...data,
@@ -168,6 +121,7 @@ export function takeSamples(arena: Arena, data: Samples, rows: ArrayLike<number>
     blocks: [{ ...own, ...takeExactLabels(arena, places), rows: count, x, value: values }],
     ...(groups && { groups: Int32Array.from(rows, (row) => groups[row]!) }),
     ...(times && { times: Float32Array.from(rows, (row) => times[row]!) }),
+    ...(rowNumbers && { rowNumbers: Int32Array.from(rows, (row) => rowNumbers[row]!) }),
     ...(weights && { weights: weigh(weights) }),
     ...(offsets !== undefined && { offsets: taken(offsets) }),
     ...(targets && { targets: targets.map(takeTarget) }),

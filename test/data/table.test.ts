@@ -494,7 +494,12 @@ test('missing numbers become the mean by the weights of the rows, dense and spar
     const header = ['x,w,y', ...(wide ? towns.map((town) => `,${town}`) : [])].join('');
     const lines = cells.map((line, i) => [line, ...others(i)].join(''));
     const table = wide ? { categorical: towns } : {};
-    const options = { label: 'y', rowColumns: { weights: 'w' }, table };
+    const options = {
+      label: 'y',
+      rowColumns: { weights: 'w' },
+      weightRules: { dropsInvalid: true },
+      table,
+    };
     const got = await read(`${header}\n${lines.join('\n')}\n`, options);
     assert.is(got.storage, wide ? 'csr' : 'f32');
     assert.is(wholeRows(got)[1]![0], 4, '(1 · 1 + 3 · 5) / 4');

@@ -91,7 +91,10 @@ function sparseRow(
 
 /** Dense rows are their values, sparse ones `column, value, column, value, …`. */
 function plainSamples(host: TestHost, loaded: LoadedSamples): Plain {
-  const { blocks, ...facts } = loaded;
+  // The address of the weights differs from host to host.
+  const { blocks, ...facts } = loaded.weights
+    ? { ...loaded, weights: { ...loaded.weights, at: 0 } }
+    : loaded;
   const { arena } = host;
   for (const { rowStart, rows, nonzeros } of blocks) {
     const [first = 0, end = 0] = [0, rows].map((row) => arena.i32[rowStart / 4 + row]);

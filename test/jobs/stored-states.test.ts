@@ -23,6 +23,8 @@ type Training = {
   readonly threads?: readonly number[];
   /** Partitions of the release, where later ones have others by default. */
   readonly partitions?: number;
+  /** Its release kept a place for the weight column, and so does the training that goes on. */
+  readonly legacyWeights?: true;
   /** It has files of its own, as large ones do. */
   readonly filed?: true;
   /** Share by which the objective may differ: each host has a part of the state, or the arithmetic has changed since. */
@@ -88,11 +90,23 @@ const net = '--passes 6 --batch-size 16 --consistency bsp';
 
 /** Trainings of 6108e216. */
 const second: Readonly<Record<string, Training>> = {
-  'boosting-weights': { line: 'boosting numbers.csv --trees 8 --depth 3 --weights b' },
-  'forest-weights': { line: 'random-forest classes.csv --trees 40 --weights b' },
+  'boosting-weights': {
+    line: 'boosting numbers.csv --trees 8 --depth 3 --weights b',
+    legacyWeights: true,
+  },
+  'forest-weights': {
+    line: 'random-forest classes.csv --trees 40 --weights b',
+    legacyWeights: true,
+  },
   huber: { line: 'elastic-net numbers.csv --loss huber --path 9' },
-  'kmeans-weights': { line: 'kmeans classes.csv --clusters 5 --tolerance 0 --weights b' },
-  'logistic-weights': { line: 'logistic classes.csv --lambda 1e-4 --weights b' },
+  'kmeans-weights': {
+    line: 'kmeans classes.csv --clusters 5 --tolerance 0 --weights b',
+    legacyWeights: true,
+  },
+  'logistic-weights': {
+    line: 'logistic classes.csv --lambda 1e-4 --weights b',
+    legacyWeights: true,
+  },
   'mf-als': { line: 'mf ratings.csv --solver als --rank 5 --passes 6 --tolerance 0' },
   pca: { line: 'pca wide.csv --components 3 --tolerance 0 --passes 9' },
   'svr-hinge': { line: 'svr numbers.csv --loss hinge --tolerance 1e-9' },
@@ -190,11 +204,15 @@ const goOn = (name: string, { threads = [2], job, change = (text) => text }: Goi
   });
 
 for (const [name, training] of Object.entries(trainings)) {
-  const { line, threads = [1], partitions, near } = training;
+  const { line, threads = [1], partitions, near, legacyWeights } = training;
   test(`stored states: ${name}`, async () => {
     const stores = name.includes(`/${process.env['STORE']}/`);
     if (stores) await (training.filed ? storeFiles(name, training) : store(name));
-    const whole = await trainAt({ ...jobOf(line), partitions }, { threads }, () => ({}));
+    const whole = await trainAt(
+      { ...jobOf(line), partitions, ...(legacyWeights && { legacyWeights }) },
+      { threads },
+      () => ({}),
+    );
     for (const place of threads.length > 1 ? [threads, [2]] : [[2]]) {
       const { done, said } = await goOn(name, { threads: place });
       assert.match(said, /goes on (?:after pass \d+|where it was)/);

@@ -41,14 +41,22 @@ export type SamplesOptions = Watch &
     readonly group?: string | undefined;
     /**
      * CSV: per-row metadata columns that are not features, such as weights, keyed by the option that names them. Their
-     * missing cells are NaN.
+     * missing cells are NaN. Unless `compared` is set, they are taken out of the data: see row-columns.ts.
      */
     readonly rowColumns?: Readonly<Record<string, string>> | undefined;
+    readonly weightRules?: WeightRules | undefined;
     /** The training set, when loading data for a trained model. */
     readonly like?: Preprocessing<'samples'> | undefined;
     /** Decides where rows of libsvm and tables are stored; in memory when absent. */
     readonly housing?: Housing | undefined;
   };
+
+export type WeightRules = {
+  /** Rows with a missing or negative weight are dropped with a warning; by default they are an error. */
+  readonly dropsInvalid?: boolean;
+  /** For a checkpoint of an earlier release: all rows and the column's place stay, and weights are not rescaled. */
+  readonly legacy?: boolean;
+};
 
 export type LoadedSamples = Samples & {
   readonly format: Format;

@@ -48,7 +48,7 @@ export type TripleRules = {
   readonly shift?: Shift;
 };
 /** Ratings of users and items with any ids; fields are numbered from 0. */
-export type NamedRules = Pick<RatingsShape, keyof LineForm> & {
+export type NamedRules = Pick<RatingsShape, 'delimiter' | 'comment' | 'fields'> & {
   readonly kind: 'named';
   readonly userField: number;
   readonly itemField: number;
@@ -95,7 +95,7 @@ export type TextFields = {
   readonly lenient: number;
 };
 /** The form of a table's lines. */
-export type LineForm = Pick<CsvShape, 'delimiter' | 'comment' | 'fields'>;
+export type LineForm = Pick<CsvShape, 'delimiter' | 'comment' | 'fields' | 'weightField'>;
 
 /** Rules for profiling the columns of a table: no values are kept (assembly/parse/profile.ts). */
 export type ProfileRules = LineForm & {

@@ -27,10 +27,12 @@ import type { Lines, Progress } from './kernel.ts';
 import { noteOddities } from '../open/oddities.ts';
 import { mergePairs } from '../pairs.ts';
 import { runSteps } from './in-file.ts';
+import { blankZeroWeights } from './zero-weights.ts';
 import { withWords } from './cut-words.ts';
 
 function parseAll(lines: Lines): void {
   const { rules } = lines.task;
+  blankZeroWeights(lines);
   if (rules.kind === 'table') encodeLines(lines, rules);
   else if (rules.kind === 'words') countWords(lines, rules);
   else if (rules.kind === 'profile') profileLines(lines, rules);

@@ -34,6 +34,8 @@ export type CsvShape = {
   readonly hasHeader: boolean;
   /** The byte that starts a comment line; 0 if the file has no comments. */
   readonly comment: number;
+  /** Lines whose cell in this column is 0 are skipped: see parse/zero-weights.ts. */
+  readonly weightField?: number | undefined;
   /** Columns whose first rows are not all plain numbers. */
   readonly texts: readonly number[];
   /** Columns that may be a row index: integers that ascend in the first rows. */

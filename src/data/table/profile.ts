@@ -12,8 +12,8 @@ export const shapeOf = (probe: Probe) => probe.shape as CsvShape;
 
 export const plansOf = (probes: Probes, rules: (form: LineForm) => Rules): FilePlan[] =>
   probes.map((probe) => {
-    const { delimiter, comment, fields } = shapeOf(probe);
-    return { probe, rules: rules({ delimiter, comment, fields }) };
+    const { delimiter, comment, fields, weightField } = shapeOf(probe);
+    return { probe, rules: rules({ delimiter, comment, fields, weightField }) };
   });
 
 type Look = {

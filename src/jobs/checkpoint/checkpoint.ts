@@ -54,6 +54,8 @@ export type Begun = {
   readonly identity: Identity | undefined;
   /** The default values that this training used for options that were not given. */
   readonly defaults: Readonly<Record<string, unknown>>;
+  /** See `TrainJob`. */
+  readonly legacyWeights: boolean;
   /** The model to warm-start from, if the states were written by another version. */
   readonly from: string | undefined;
   /** Releases the lock on the folder. */
@@ -137,6 +139,10 @@ export function findStates(
       own.map((state) => ({ ...state, folder: at(state.folder) })),
     );
     const [defaults = {}] = await talk.exchange(own[0] ? defaultsIn(own[0].identity) : {});
+    const isOld = own[0] !== undefined && own[0].identity.weightsAtLoad === undefined;
+    const [legacyWeights = false] = await talk.exchange(
+      isOld && job.options['weights'] !== undefined,
+    );
     const [first] = states;
     const isCut = first !== undefined && partitions === undefined;
     return {
@@ -144,6 +150,7 @@ export function findStates(
       states,
       identity: own[0]?.identity,
       defaults,
+      legacyWeights,
       from: from ?? undefined,
       leave: () => lock?.release(),
     };

@@ -26,6 +26,8 @@ export type Identity = {
   readonly program: Content;
   /** Hashes of the files named by options. States of earlier versions have only the file names. */
   readonly named?: Hashes;
+  /** Sample weights were taken out of the data when it was loaded. States of earlier versions lack this. */
+  readonly weightsAtLoad?: true;
 };
 
 /** Fields that do not affect the result, such as output paths, watchers and the number of threads. */
@@ -34,6 +36,7 @@ const aside: ReadonlySet<string> = new Set<keyof TrainJob>([
   'cluster',
   'data',
   'heldBack',
+  'legacyWeights',
   'out',
   'outElse',
   'profiled',
@@ -76,6 +79,7 @@ export async function identityOf(
   return {
     job: plain(Object.fromEntries(own)) as Identity['job'],
     ...(job.typed && { given: job.typed }),
+    ...(job.options['weights'] !== undefined && !job.legacyWeights && { weightsAtLoad: true }),
     kernels,
     data: await contentOf([...job.data, ...validation]),
     program: await contentOf(isProgramPath(job.model) ? [job.model] : []),

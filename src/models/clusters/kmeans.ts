@@ -38,12 +38,12 @@ import {
 import type { ColumnFacts } from '../explain/fields.ts';
 import { seeing } from '../contract/seen.ts';
 import { isOfOneScale, momentBytes, scalesOf } from '../moments.ts';
-import { columnOf } from '../subset.ts';
+import { columnOf } from '../../data/rows/columns.ts';
 import { chooseClusters, clustersMax } from './choose.ts';
 import { describeClusters } from './describe.ts';
 import { kmeansProgram } from './lloyd.ts';
 import { unauditedLockStep } from '../contract/unused.ts';
-import { weighing, weightsInMemory, weightsOption } from '../contract/weighing.ts';
+import { weightsInMemory, weightsOption } from '../contract/weighing.ts';
 
 const usualLimits = { passes: 300, tolerance: 1e-5 };
 /** Word counts with at least `wordsMin` columns get `textRestarts` runs by default. */
@@ -204,7 +204,8 @@ export const kmeans = defineModel({
     stored.floats('centres', [stored.count('clusters', 1), stored.count('features', 1)]);
     stored.floats('scales', [stored.count('features', 1)]);
   },
-  train: weighing(seeing(trainClusters), { isSum: true }),
+  sampleWeights: { scale: 'given' },
+  train: seeing(trainClusters),
   factors: 'centres',
   async clusters(session, trained, { data, most }) {
     const clusters = trained.facts['clusters'] as number;

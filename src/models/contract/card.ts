@@ -53,6 +53,15 @@ export function cardText(card: Omit<ModelCard, 'format'>): string {
   return JSON.stringify({ ...whole, checksum: checksumOf(whole) }, null, 2) + '\n';
 }
 
+/** The facts of a card. For data without names, earlier releases recorded the weight column only as an option. */
+export function readFacts({ facts, options }: ModelCard): Facts {
+  const name = options?.['weights'];
+  const isComplete = ['schema', 'weightColumn', 'program'].some((fact) => fact in facts);
+  if (isComplete || typeof name !== 'string' || name === options['exposure']) return facts;
+  const weightColumn = Number(name) - Number(facts['base']);
+  return Number.isInteger(weightColumn) ? { ...facts, weightColumn } : facts;
+}
+
 const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
 const parsed = (text: string): unknown => attempt(() => JSON.parse(text) as unknown);

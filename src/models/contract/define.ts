@@ -19,7 +19,7 @@ import type { Stored } from './stored-rules.ts';
 import type { Sketched } from './needs.ts';
 import type { Unused } from './unused.ts';
 import { seeing } from './seen.ts';
-import { weighing, type Weighed } from './weighing.ts';
+import { weighing, weightsOption, type SampleWeights } from './weighing.ts';
 import type { Judgement, Learnt, OfRun } from './learnt.ts';
 
 type DataOf<Kind> = Extract<Dataset, { readonly kind: Kind }>;
@@ -45,6 +45,7 @@ type Parts<Kind extends Dataset['kind'], O extends OptionTable, Data extends Dat
   | 'unused'
   | 'takesPairs'
   | 'rules'
+  | 'weightRules'
 > & {
   readonly input: Kind;
   readonly options: O;
@@ -53,9 +54,11 @@ type Parts<Kind extends Dataset['kind'], O extends OptionTable, Data extends Dat
   readonly together?: boolean;
   /**
    * Set by models with weights per column, where an all-zero column gets weight 0. Training then sees only the columns
-   * that occur, and the statistics of all columns are saved with the model. The value says how row weights are applied.
+   * that occur, and the statistics of all columns are saved with the model.
    */
-  readonly perColumn?: Weighed & KeepsAll<ValuesOf<O>>;
+  readonly perColumn?: KeepsAll<ValuesOf<O>>;
+  /** For a model with `weightsOption` among its options, if the defaults do not suit it. */
+  readonly sampleWeights?: SampleWeights;
   /** Declares the facts and tensors of a saved model, with their rules. */
   state(stored: Stored): void;
   train(session: Session, request: TrainRequest<Data, ValuesOf<O>>): Promise<Learnt>;
@@ -83,9 +86,13 @@ export const classFacts = ({ classes, wanted }: Pick<Samples, 'classes' | 'wante
 
 /** Facts about columns that all models of samples have. */
 export function columnFacts(data: Samples) {
-  const { columns, base, scale, storage, columnNames, image } = data;
+  const { columns, base, scale, storage, columnNames, image, weightColumn } = data;
   const facts = { ...classFacts(data), features: columns, base, scale, storage, columnNames };
-  return { ...facts, ...(image !== undefined && { image }) };
+  return {
+    ...facts,
+    ...(image !== undefined && { image }),
+    ...(weightColumn !== undefined && { weightColumn }),
+  };
 }
 
 /** Outcome of a training that has no tolerance. */
@@ -152,17 +159,21 @@ function withCut<Data extends Dataset, Options>(
   return { ...request, partitions: cutBy?.(request.data, request.options, 1) };
 }
 
-/** Wraps `train` of a model that has weights for each column. */
-function byColumns<Train, Options>(
+type Wrapping<Options> = {
+  readonly perColumn: KeepsAll<Options> | undefined;
+  readonly sampleWeights: SampleWeights;
+  state(stored: Stored): void;
+};
+
+/** Wraps `train` in the handling of sample weights and, if the model has weights for each column, of the columns. */
+function wrapTrain<Train, Options>(
   train: Train,
-  {
-    state,
-    perColumn,
-  }: { state(stored: Stored): void; readonly perColumn: Weighed & KeepsAll<Options> },
+  { state, perColumn, sampleWeights }: Wrapping<Options>,
 ): Train {
   // TypeScript cannot relate a model's options to the options that the wrappers read.
-  const occurring = onOccurring(train as never, state, perColumn.keepsAll);
-  return weighing(seeing(occurring as never, { eachClass: true }), perColumn) as Train;
+  const occurring = perColumn && onOccurring(train as never, state, perColumn.keepsAll);
+  const inner = occurring ? seeing(occurring as never, { eachClass: true }) : train;
+  return weighing(inner as never, sampleWeights) as Train;
 }
 
 export function defineModel<Kind extends Dataset['kind'], const O extends OptionTable>({
@@ -180,10 +191,11 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
   input,
   everyday,
   perColumn,
+  sampleWeights = {},
   together = false,
   ...model
 }: Parts<Kind, O, DataOf<Kind>>): Defined<DataOf<Kind>, O> {
-  const learn = perColumn ? byColumns(train, { state, perColumn }) : train;
+  const learn = wrapTrain(train, { state, perColumn, sampleWeights });
   const anew = startsAnew && {
     startsAnew: (given: ModelOptions) => startsAnew(valuesOf(table, given)),
   };
@@ -194,6 +206,7 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
     options: specsOf(table),
     everyday: everyday.map((name) => onCommandLine(String(name))),
     rules: state,
+    ...(table['weights'] === weightsOption.weights && { weightRules: sampleWeights }),
     // The cast is needed because TypeScript cannot infer the data type from `Kind`.
     input: input as DataOf<Kind>['kind'],
     async train(session, request) {

@@ -5,6 +5,7 @@ import { SystemError } from '../../base/errors.ts';
 import { joined } from '../../base/joined.ts';
 import { softmax } from '../../base/softmax.ts';
 import type { Samples } from '../../data/dataset.ts';
+import { placeRowValues, readOffsets } from '../../data/load/row-columns.ts';
 import { metricsIn } from '../../judging/report.ts';
 import { wantedIn } from '../../judging/wanted.ts';
 import { worthOf } from '../../judging/worth.ts';
@@ -73,7 +74,23 @@ function weightsWith(
   const at = allocate((rows + more) * 8 + 16);
   f64.copyWithin(at / 8, weights.at / 8, weights.at / 8 + rows);
   f64.fill(1, at / 8 + rows, at / 8 + rows + more);
-  return { weights: { ...weights, at, total: weights.total + more } };
+  return {
+    weights: {
+      ...weights,
+      at,
+      total: weights.total + more,
+      sum: weights.sum * (1 + more / weights.total),
+    },
+  };
+}
+
+/** The offsets of the training rows, followed by those from the exposures of the validation rows. */
+function joinOffsets(arena: Arena, data: Samples, validation: Samples): Pick<Samples, 'offsets'> {
+  const { offsets, exposureColumn, rows } = data;
+  if (offsets === undefined || exposureColumn === undefined) return {};
+  const known = arena.f64.subarray(offsets / 8, offsets / 8 + rows);
+  const all = joined([known, readOffsets(arena, validation, exposureColumn)], Float64Array);
+  return { offsets: placeRowValues(arena, all) };
 }
 
 /** Concatenates the group ids of training and validation rows. Validation ids are offset to stay distinct. */
@@ -113,6 +130,7 @@ export function joinValidation(
     blocks: [...data.blocks, ...own.blocks],
     ...(groups && { groups }),
     ...weightsWith(arena, data, own.rows),
+    ...joinOffsets(arena, data, own),
   };
   return { data: both, held: own.rows / rows, heldFrom: data.rows };
 }

@@ -244,6 +244,8 @@ export type Model<Data extends Dataset> = {
    * The value 'numbers' turns off only imputation, unless --missing asks for it.
    */
   readonly coded?: SamplesOptions['coded'];
+  /** Set if the model takes sample weights. */
+  readonly weightRules?: SamplesOptions['weightRules'];
   /** The model reads its files itself: its data consists of file names. */
   readonly readsFiles?: boolean;
   /** Every host holds all of the data, not only its own partitions. */

@@ -17,7 +17,7 @@ import { replaceFile, writeWhole } from '../../data/written/file.ts';
 import { isAddress } from '../../data/remote/address.ts';
 import type { Arena } from '../../memory/arena.ts';
 import { unhurried } from '../../supervisor/unhurried.ts';
-import { cardText, parseCard } from './card.ts';
+import { cardText, parseCard, readFacts } from './card.ts';
 import { copyRows, openTensors } from './filed-rows.ts';
 import type { Tensor, TrainedModel } from './model.ts';
 import {
@@ -124,7 +124,8 @@ async function readWeights(
   found: Card,
   { arena, stays }: Reading,
 ): Promise<LoadedModel> {
-  const { model, facts, modelHash, parts } = found.card;
+  const { model, modelHash, parts } = found.card;
+  const facts = readFacts(found.card);
   const { files, tensors } = openTensors(directory, found.card);
   const kept = new Set<OpenFile>();
   try {

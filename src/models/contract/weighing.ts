@@ -1,24 +1,18 @@
-// Weights of rows for models whose objective is a sum over rows: a row of weight 2 counts like two rows of weight 1,
-// and a row of weight 0 not at all. Kernels read them from Samples.weights. Where the objective is a mean, the
-// weights are scaled to a mean of 1.
+// Hands sample weights to a model in the scale that its objective needs. They were taken out of the data when it was
+// loaded (data/load/row-columns.ts). `defineModel` applies this to every model; kernels read Samples.weights.
 //
-//   --weights COLUMN   the weight of each row
-//   --exposure COLUMN  the exposure of each row; its logarithm is the row's offset
+//   --weights COLUMN   a row of weight 2 counts like two rows
 //   --class-weight     balanced: each class has the same total weight
-//
-// Both columns are set to 0 while the model is trained, so that nothing is learnt from them.
 import { SystemError } from '../../base/errors.ts';
 import { together } from '../../base/together.ts';
-import { soloWorld } from '../../base/world.ts';
 import type { Samples } from '../../data/dataset.ts';
+import { placeRowValues } from '../../data/load/row-columns.ts';
 import type { Arena } from '../../memory/arena.ts';
-import { localSamples } from '../rows.ts';
-import { hideColumn } from '../subset.ts';
+import { rowsHere } from '../rows.ts';
 import type { Train } from './learnt.ts';
 import { truthOf } from './evaluate.ts';
 import type { Session } from './model.ts';
 import { choice, text } from './options.ts';
-import { rowColumn, withAside, wrongNumber } from './row-columns.ts';
 
 export const weightsOption = {
   weights: text('column with the weight of each row', { placeholder: 'COLUMN' }),
@@ -29,35 +23,6 @@ export const classWeightOption = {
 
 /** The reason that `mustNotSpill` gives with --weights. */
 export const weightsInMemory = '--weights keeps rows';
-
-type Values = {
-  readonly weights?: string | undefined;
-  readonly exposure?: string | undefined;
-  readonly classWeight?: 'none' | 'balanced';
-};
-
-function place(arena: Arena, values: Float64Array): number {
-  const at = arena.allocate(values.byteLength + 16);
-  arena.f64.set(values, at / 8);
-  return at;
-}
-
-/** Values of the column that an option names, if it names one. `zero`: 0 is allowed. @throws ERR_CONFIG, ERR_DATA */
-function numbersOf(
-  { host }: Session,
-  data: Samples,
-  {
-    name,
-    option,
-    zero,
-  }: { readonly name: string | undefined; readonly option: string; readonly zero: boolean },
-) {
-  if (name === undefined) return undefined;
-  const found = rowColumn(host.arena, localSamples(data), { name, option });
-  const wrong = wrongNumber(data, found, { name, option, zero });
-  if (wrong !== undefined) throw new SystemError('ERR_DATA', wrong);
-  return found;
-}
 
 /** Sums each number over all hosts. */
 async function totalsOf({ world }: Session, own: readonly number[]): Promise<readonly number[]> {
@@ -83,72 +48,57 @@ export async function balance(
   });
 }
 
-/** The given weights of the rows on this host, and their sum over all hosts. */
-async function weightsOf(session: Session, data: Samples, own: Float32Array | undefined) {
-  const here = data.blocks.reduce((sum, { rows }) => sum + rows, 0);
-  const weights = own === undefined ? new Float64Array(here).fill(1) : Float64Array.from(own);
-  const [sum = 0] = await totalsOf(session, [weights.reduce((all, weight) => all + weight, 0)]);
-  if (!(sum > 0)) throw new SystemError('ERR_DATA', '--weights: all rows weigh 0');
-  return { weights, sum };
+/** The number of rows that each row of this host stands for; undefined without weights. */
+export function countWeights({ f64 }: Pick<Arena, 'f64'>, data: Samples): Float64Array | undefined {
+  if (data.weights === undefined) return undefined;
+  const { at, total, sum } = data.weights;
+  const stored = f64.slice(at / 8, at / 8 + rowsHere(data));
+  return total === sum ? stored : stored.map((weight) => (weight * sum) / total);
 }
 
-/** How a model applies row weights. */
-export type Weighed = {
+/** How a model takes sample weights. */
+export type SampleWeights = {
+  /**
+   * 'mean' (default): they have a mean of 1, for an objective that is a mean over rows. 'given': as in the data, for an
+   * objective that is their sum. 'counts': as numbers of rows.
+   */
+  readonly scale?: 'mean' | 'given' | 'counts';
   /** --class-weight is handled here: the model has no implementation of its own. */
   readonly byClass?: boolean;
-  /** The objective is a sum over rows, not a mean: weights are not scaled. */
-  readonly isSum?: boolean;
-  /** Every host has all rows. */
-  readonly whole?: boolean;
+  /** See `WeightRules`. */
+  readonly dropsInvalid?: boolean;
 };
 
-/** Wraps `train`: adds weights and offsets of rows to its data if options ask for them. */
-export function weighing<Options extends Values>(
+/** Wraps `train`: scales the weights of its data, and multiplies them by class weights if options ask for them. */
+export function weighing<Options extends { readonly classWeight?: 'none' | 'balanced' }>(
   train: Train<Options>,
-  { byClass = false, isSum = false, whole = false }: Weighed = {},
+  { byClass = false, scale = 'mean' }: SampleWeights,
 ): Train<Options> {
-  return async (session, request) => {
-    const { data, options } = request;
-    const all = whole ? { ...session, world: soloWorld(session.host.threads) } : session;
-    const { weights: column, exposure, classWeight = 'none' } = options;
-    const isBalanced = byClass && classWeight === 'balanced';
-    if (column === undefined && exposure === undefined && !isBalanced)
-      return train(session, request);
-    const { arena } = session.host;
+  const weigh = async (session: Session, data: Samples, isBalanced: boolean): Promise<Samples> => {
     if (isBalanced && data.classes.length === 0) {
       const why = data.targets ? 'is for one column to predict' : 'needs classes';
       const rule = `--class-weight balanced ${why}, and ${data.targets ? 'several' : 'numbers'} are learnt here`;
       throw new SystemError('ERR_CONFIG', `${rule}: leave it out`);
     }
-    const own = numbersOf(session, data, { name: column, option: 'weights', zero: true });
-    const exposed = numbersOf(session, data, { name: exposure, option: 'exposure', zero: false });
-    const { weights, sum } = await weightsOf(all, data, own?.values);
-    if (!isSum) weights.forEach((weight, row) => (weights[row] = (weight * data.rows) / sum));
-    if (isBalanced) await balance(all, data, weights);
-    const offsets = exposed && Float64Array.from(exposed.values, Math.log);
-    const isWeighed = own !== undefined || isBalanced;
-    const total = isSum ? sum : data.rows;
-    const weighed: Samples = {
-      ...data,
-      ...(isWeighed && {
-        weights: { at: place(arena, weights), total, sum, column: own?.column },
-      }),
-      ...(offsets && { offsets: place(arena, offsets) }),
-    };
-    if (own !== undefined) session.say?.('scores count every row once, whatever it weighs');
-    const aside = [own, exposed].flatMap((found) => (found === undefined ? [] : [found.column]));
-    const hiding = [data, request.validation].filter((rows) => rows !== undefined);
-    const shown = hiding.flatMap((rows) => aside.map((own) => hideColumn(arena, rows, own)));
-    try {
-      const learnt = await train(session, { ...request, data: weighed });
-      const own = exposed && { exposure: exposed.column };
-      return { ...learnt, facts: { ...learnt.facts, ...own, ...withAside(data, aside) } };
-    } finally {
-      for (const show of shown) show();
-    }
+    if (!isBalanced && (data.weights === undefined || scale === 'counts')) return data;
+    const { arena } = session.host;
+    const { sum = data.rows, unit = 1 } = data.weights ?? {};
+    const counts = countWeights(arena, data) ?? new Float64Array(rowsHere(data)).fill(1);
+    const weights = counts.map((n) => (scale === 'given' ? n * unit : (n * data.rows) / sum));
+    if (isBalanced) await balance(session, data, weights);
+    const total = scale === 'given' ? sum * unit : data.rows;
+    const at = placeRowValues(arena, weights);
+    return { ...data, weights: { ...data.weights, at, total, sum, unit } };
+  };
+  return async (session, request) => {
+    const isBalanced = byClass && request.options.classWeight === 'balanced';
+    const data = await weigh(session, request.data, isBalanced);
+    const learnt = await train(session, { ...request, data });
+    const { exposureColumn: exposure } = data;
+    return exposure === undefined ? learnt : { ...learnt, facts: { ...learnt.facts, exposure } };
   };
 }
 
-/** Total weight of the rows; their number if they have no weights. */
+/** The number of rows, each counted by its weight. */
 export const weightOf = ({ rows, weights }: Pick<Samples, 'rows' | 'weights'>): number =>
   weights?.sum ?? rows;

@@ -19,8 +19,7 @@ import { choice, flag, integer, type ValuesOf } from '../contract/options.ts';
 import type { Predictions } from '../contract/predictions.ts';
 import { bufferOf } from '../contract/run.ts';
 import type { Stored } from '../contract/stored-rules.ts';
-import { weighing, weightsOption } from '../contract/weighing.ts';
-import { takeSamples } from '../subset.ts';
+import { weightsOption } from '../contract/weighing.ts';
 import {
   bestOf,
   find,
@@ -80,21 +79,12 @@ function state(stored: Stored): void {
 
 type Request = TrainRequest<Samples, ValuesOf<typeof options>>;
 
-/** Indices of the rows with a positive weight; undefined if that is all rows. */
-function voters({ host }: Session, { weights, rows }: Samples): readonly number[] | undefined {
-  if (weights === undefined) return undefined;
-  const own = host.arena.f64.subarray(weights.at / 8, weights.at / 8 + rows);
-  const found = Array.from(own.keys()).filter((row) => own[row]! > 0);
-  return found.length < rows ? found : undefined;
-}
-
 /**
  * Names of the model's existing rows and of the new ones, if all have names. If rows of weight 0 are dropped from a
  * table without names, the remaining rows are named by their row numbers.
  */
 function allNames(
-  { ids, rows }: Samples,
-  taken: readonly number[] | undefined,
+  { ids, rows, rowNumbers }: Samples,
   from: Request['from'],
 ): Pick<NeighboursFacts, 'names'> {
   const known = from === undefined ? [] : (from.facts as NeighboursFacts).names;
@@ -103,17 +93,15 @@ function allNames(
     part.rows === 1 ? [part.lines] : part.lines.split('\n'),
   );
   const hasNames = own.length === rows;
-  if (known === undefined || (!hasNames && taken === undefined)) return {};
-  const names = taken?.map((row) => (hasNames ? own[row]! : String(row + 1))) ?? own;
+  if (known === undefined || (!hasNames && rowNumbers === undefined)) return {};
+  const names = hasNames ? own : Array.from(rowNumbers!, (row) => String(row + 1));
   return { names: [...known, ...names] };
 }
 
 async function keepRows(
   session: Session,
-  { data: all, options: given, from }: Request,
+  { data, options: given, from }: Request,
 ): Promise<Learnt> {
-  const taken = voters(session, all);
-  const data = taken === undefined ? all : takeSamples(session.host.arena, all, taken);
   const task = taskOf(data, given.task);
   const { neighbours: own, votes: kind } = given;
   const asked = { choices: own === undefined ? tried : [own], votes: kind };
@@ -133,7 +121,7 @@ async function keepRows(
       ...placed.facts,
       neighbours: asked.choices[best]!,
       votes: kind,
-      ...allNames(all, taken, from),
+      ...allNames(data, from),
     },
     passes: 1,
     objective: error,
@@ -155,7 +143,8 @@ export const neighbours = defineModel({
   },
   needs: neighboursBytes,
   state,
-  train: weighing(keepRows, { isSum: true, whole: true }),
+  sampleWeights: { scale: 'counts' },
+  train: keepRows,
   async evaluate(session, trained, data) {
     const { neighbours: k, classes } = trained.facts as NeighboursFacts;
     const asked = { data, choices: [k] };

@@ -226,9 +226,6 @@ export async function place(
     from === undefined
       ? await scalingOf(session, data, own)
       : { centres: at('centres'), scales: at('scales') };
-  // Ignore the weight column in distances: rows to predict may have any value there.
-  const column = data.weights?.column;
-  if (column !== undefined) arena.f32[scaling.scales / 4 + column] = 0;
   const placing = { scaling, from, before };
   const isListed = hasLists(arena, data, placing);
   const { run, ...points } = await (isListed ? placeEntries : placePoints)(session, data, placing);

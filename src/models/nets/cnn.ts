@@ -10,7 +10,6 @@ import type { Learnt } from '../contract/learnt.ts';
 import { labelsFor, taskOf } from '../contract/labels.ts';
 import type { Session, TrainRequest } from '../contract/model.ts';
 import type { ValuesOf } from '../contract/options.ts';
-import { weighing } from '../contract/weighing.ts';
 import { itemsOf } from './description.ts';
 import { lineOf } from './given-layers.ts';
 import { learn, netBytes, type Design } from './learn.ts';
@@ -74,7 +73,8 @@ export const cnn = defineModel({
     return netBytes(sketched, options, designOf(data, given));
   },
   state: netState,
-  train: weighing(trainImages, { byClass: true }),
+  sampleWeights: { byClass: true },
+  train: trainImages,
   defaultPasses: `${leastPasses}; more with few images`,
   labelsBy: ({ task = 'auto' }) => labelsFor(String(task)),
   evaluate: async (session, trained, data) => (await evaluateNet(session, trained, data)).metrics,

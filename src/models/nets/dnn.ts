@@ -7,7 +7,6 @@ import { defineModel } from '../contract/define.ts';
 import { labelsFor, taskOf } from '../contract/labels.ts';
 import type { TrainRequest } from '../contract/model.ts';
 import type { ValuesOf } from '../contract/options.ts';
-import { weighing } from '../contract/weighing.ts';
 import { itemsOf, type Item } from './description.ts';
 import { lineOf } from './given-layers.ts';
 import { learn, netBytes, type Design } from './learn.ts';
@@ -58,16 +57,14 @@ export const dnn = defineModel({
     return netBytes(sketched, options, designOf(options));
   },
   state: netState,
-  train: weighing(
-    (session, request: Request) => {
-      const { data, options: given } = request;
-      // With several targets, each has its own task.
-      const task = data.targets ? 'regression' : taskOf(data, given.task);
-      const options = { ...given, task };
-      return learn(session, { ...request, options }, designOf(options));
-    },
-    { byClass: true },
-  ),
+  sampleWeights: { byClass: true },
+  train(session, request: Request) {
+    const { data, options: given } = request;
+    // With several targets, each has its own task.
+    const task = data.targets ? 'regression' : taskOf(data, given.task);
+    const options = { ...given, task };
+    return learn(session, { ...request, options }, designOf(options));
+  },
   defaultPasses: `${leastPasses.others}; ${leastPasses.codes} for an autoencoder; more with few rows`,
   labelsBy: ({ task = 'auto' }) => (task === 'autoencoder' ? 'none' : labelsFor(String(task))),
   noProbabilities: ({ task }) =>

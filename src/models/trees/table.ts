@@ -1,19 +1,15 @@
 // The table on which trees are grown: binned, weighted, with the columns that splits may use.
-import { SystemError } from '../../base/errors.ts';
 import type { Samples } from '../../data/dataset.ts';
 import { tensorAt } from '../contract/begin.ts';
 import { truthOf } from '../contract/evaluate.ts';
 import type { Session, TrainedModel } from '../contract/model.ts';
-import {
-  balancedWeights,
-  placed,
-  rowColumn,
-  withAside,
-  wrongNumber,
-  type RowColumn,
-} from '../contract/row-columns.ts';
+import { balancedWeights, placed } from '../contract/row-columns.ts';
+import { countWeights } from '../contract/weighing.ts';
 import { binRows } from './bins.ts';
 import type { TreeCounts, TreesFacts } from './stored.ts';
+
+/** Sizes of leaves count rows, and so do the weights. */
+export const treeWeights = { scale: 'counts', dropsInvalid: true } as const;
 
 /** The trees that a warm start continues from: their counts, and the addresses of their tensors. */
 export type FirstTrees = TreeCounts & { readonly at: Readonly<Record<string, number>> };
@@ -28,38 +24,12 @@ function balance({ host }: Session, data: Samples, weights: Float32Array | undef
   return placed(host.arena, balancedWeights(counts));
 }
 
-/** Weights of the rows; negative and missing ones count as 0. */
-function rowWeights({ host, warn }: Session, data: Samples, name: string): RowColumn {
-  const asked = { name, option: 'weights' };
-  const found = rowColumn(host.arena, data, asked);
-  const wrong = wrongNumber(data, found, { ...asked, zero: true });
-  if (wrong !== undefined) warn(`${wrong}, and such rows are left out`);
-  if (!found.values.some((weight) => weight > 0)) {
-    throw new SystemError('ERR_DATA', `--weights ${name}: no row has a weight above 0`);
-  }
-  return found;
-}
-
-/** @throws ERR_DATA if a row has no exposure above 0 */
-function exposuresOf({ host }: Session, data: Samples, name: string): RowColumn {
-  const asked = { name, option: 'exposure' };
-  const found = rowColumn(host.arena, data, asked);
-  const wrong = wrongNumber(data, found, { ...asked, zero: false });
-  if (wrong !== undefined) throw new SystemError('ERR_DATA', wrong);
-  return found;
-}
-
-/** Columns that splits may use: not reserved for weights or exposures, and with at least two bins. */
-function usable(
-  { host }: Session,
-  kinds: number,
-  { columns }: Samples,
-  aside: readonly number[],
-): readonly number[] {
+/** Columns that splits may use: those with at least two bins. */
+function usable({ host }: Session, kinds: number, { columns }: Samples): readonly number[] {
   const found: number[] = [];
   for (let j = 0; j < columns; j++) {
     const kind = host.arena.i32[kinds / 4 + j]!;
-    if (!aside.includes(j) && kind !== 1 && kind !== -1) found.push(j);
+    if (kind !== 1 && kind !== -1) found.push(j);
   }
   return found;
 }
@@ -81,50 +51,31 @@ type Wanted = {
   readonly sparse?: boolean;
   /** Number of training rows, which come first; undefined: all rows. */
   readonly heldFrom?: number | undefined;
-  /** Converts the values of the weight column to the weights used in training. */
+  /** Converts the sample weights to the weights used in training. */
   readonly weigh?: (weights: Float32Array) => Float32Array;
   /** True if all classes get the same total weight. `classWeight: 'balanced'` means the same. */
   readonly balanced: boolean;
   readonly classWeight: 'none' | 'balanced';
-  /** Names of the columns with the weights and the exposures of the rows. */
-  readonly weights: string | undefined;
-  readonly exposure?: string | undefined;
 };
 
 export async function openTable(
   session: Session,
   data: Samples,
-  {
-    width,
-    sparse = false,
-    heldFrom,
-    weigh = (own) => own,
-    balanced,
-    classWeight,
-    weights,
-    exposure,
-  }: Wanted,
+  { width, sparse = false, heldFrom, weigh = (own) => own, balanced, classWeight }: Wanted,
 ) {
-  const given = weights === undefined ? undefined : rowWeights(session, data, weights);
-  const exposures = exposure === undefined ? undefined : exposuresOf(session, data, exposure);
-  const aside = [given, exposures].flatMap((found) => (found === undefined ? [] : [found.column]));
+  const counts = countWeights(session.host.arena, data);
+  const given = counts && Float32Array.from(counts);
   const features = data.schema?.features ?? [];
   const isBalanced = balanced || classWeight === 'balanced';
   const binned = await binRows(session, data, {
     width,
     sparse,
     known: heldFrom ?? data.rows,
-    rowWeights: given === undefined ? 0 : placed(session.host.arena, weigh(given.values)),
+    rowWeights: given === undefined ? 0 : placed(session.host.arena, weigh(given)),
     categories: features.flatMap((feature) =>
       feature.kind === 'code' ? [[feature.to, feature.categories.length] as const] : [],
     ),
-    classWeights: isBalanced && data.classes.length > 0 ? balance(session, data, given?.values) : 0,
+    classWeights: isBalanced && data.classes.length > 0 ? balance(session, data, given) : 0,
   });
-  return {
-    binned,
-    columns: usable(session, binned.kinds, data, aside),
-    exposures,
-    /** The schema to save with the model, if a weight or exposure column must be marked optional for prediction. */
-    known: withAside(data, aside),
-  };
+  return { binned, columns: usable(session, binned.kinds, data) };
 }

@@ -5,6 +5,8 @@ import * as assert from 'uvu/assert';
 import { ElasticNet } from '../../../src/api/predicting.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import type { Samples } from '../../../src/data/dataset.ts';
+import { prepareLocalRows } from '../../../src/data/load/row-columns.ts';
+import { selectRowColumns } from '../../../src/models/contract/row-columns.ts';
 import { elasticNet } from '../../../src/models/linear/lasso/model.ts';
 import type { ModelOptions } from '../../../src/models/contract/options.ts';
 import { withHost } from '../../helpers/hosts.ts';
@@ -81,7 +83,12 @@ for (const { y, options, objective, coefficients } of cases) {
         const values = X.map((row) => (exposed === '' ? row.with(exposure, 0) : row));
         const targets = new Int32Array(Float32Array.from(labels[y]).buffer);
         const given = { storage, values, targets: [...targets], columns, classes: 0, scale: 1 };
-        const data: Samples = { ...placeSamples(host.arena, given), labels: 'number' };
+        const placed: Samples = { ...placeSamples(host.arena, given), labels: 'number' };
+        const { data } = await prepareLocalRows(
+          host.arena,
+          placed,
+          selectRowColumns(elasticNet, options),
+        );
         const request = requestOf('elastic-net', data, options, { tolerance: 1e-9 });
         const outcome = await elasticNet.train(sessionOf(host), request);
         const off = outcome.objective / objective - 1;

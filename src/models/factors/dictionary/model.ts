@@ -20,7 +20,7 @@ import { codingBy, encodeRows, factorize, relativeError } from '../factorize/cod
 import { factorizeRows } from '../factorize/program.ts';
 import { spreadOf, tellOfScales } from '../../moments.ts';
 import { unauditedLockStep } from '../../contract/unused.ts';
-import { weighing, weightsInMemory, weightOf, weightsOption } from '../../contract/weighing.ts';
+import { weightsInMemory, weightsOption } from '../../contract/weighing.ts';
 
 const usualLimits = { passes: 50, tolerance: 1e-3 };
 
@@ -100,7 +100,7 @@ async function trainRows(session: Session, request: Request): Promise<Learnt> {
     tensors: { dictionary: bufferOf(done, 'parts') },
     objective,
     passes,
-    metrics: metricsOf([objective, left, squares], weightOf(data)),
+    metrics: metricsOf([objective, left, squares], data.weights?.total ?? data.rows),
     ...endedBy(fall, limits),
   };
 }
@@ -145,7 +145,8 @@ export const sparseCoding = defineModel({
     stored.count('nonzeros', 1);
     stored.floats('dictionary', [atoms, features]);
   },
-  train: weighing(trainRows, { isSum: true }),
+  sampleWeights: { scale: 'given' },
+  train: trainRows,
   ...codingBy({ name: 'atom', count: 'atoms', tensor: 'dictionary', solve }),
   async evaluate(session, trained, data) {
     const sums = await partSums(session, data, async (part) => {

@@ -31,7 +31,7 @@ import { codingBy, encodeRows, factorize, relativeError } from '../factorize/cod
 import { factorizeRows } from '../factorize/program.ts';
 import { partsDone, partShares, partsListing } from './parts.ts';
 import { unauditedLockStep } from '../../contract/unused.ts';
-import { weighing, weightsInMemory, weightsOption } from '../../contract/weighing.ts';
+import { weightsInMemory, weightsOption } from '../../contract/weighing.ts';
 
 const usualLimits = { passes: 500, tolerance: 1e-5 };
 /**
@@ -209,7 +209,8 @@ export const nmf = defineModel({
     stored.numbers('shares');
     stored.floats('parts', [rank, features]);
   },
-  train: weighing(trainRows, { isSum: true }),
+  sampleWeights: { scale: 'given' },
+  train: trainRows,
   ...codingBy({ name: 'part', count: 'rank', tensor: 'parts', solve }),
   async evaluate(session, trained, data) {
     const sums = await partSums(session, data, async (part) => {

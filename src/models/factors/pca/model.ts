@@ -26,7 +26,7 @@ import type { SubspaceOptions } from './subspace.ts';
 import { atMostColumns, subspaceBytes, subspaceProgram } from './subspace.ts';
 import { whitening, type WhitenFacts } from './whiten.ts';
 import { unauditedLockStep } from '../../contract/unused.ts';
-import { weighing, weightsInMemory, weightsOption } from '../../contract/weighing.ts';
+import { weightsInMemory, weightsOption } from '../../contract/weighing.ts';
 
 const usualLimits = { passes: 100, tolerance: 1e-3 };
 const componentsMax = 10_000;
@@ -221,7 +221,7 @@ export const pca = defineModel({
     stored.floats('means', [features]);
     stored.floats('scales', [features]);
   },
-  train: weighing(train),
+  train,
   async predict(session, trained, data) {
     const places = placesOf(trained);
     const vectors = codingVectors(session, trained);

@@ -315,7 +315,8 @@ export const mlr = defineModel({
   },
   spreads: canSpread,
   state: mlrState,
-  perColumn: { byClass: true },
+  perColumn: {},
+  sampleWeights: { byClass: true },
   train: estimating(
     standardizing(
       train,

@@ -1,10 +1,12 @@
 // Prediction intervals for linear regression models, from the errors on held-out rows (split conformal prediction,
 // Lei et al. 2018). For counts and amounts, each error is divided by its expected spread, which grows with the mean.
+import { sortWeighted, type OrderStatistics } from '../../../base/weighted-quantile.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import { crossSplits, holdBack } from '../../../judging/splits.ts';
 import { checkInterval } from '../../contract/number-loss.ts';
 import type { Learnt, Train } from '../../contract/learnt.ts';
 import type { Session, TrainRequest } from '../../contract/model.ts';
+import { countWeights } from '../../contract/weighing.ts';
 import { spreadAt, type LineInterval } from '../one-row.ts';
 import { checkParts, tryPart } from './parts.ts';
 
@@ -12,14 +14,11 @@ import { checkParts, tryPart } from './parts.ts';
 const manyRows = 1000;
 
 /** The lower and upper error quantiles that enclose `percent` % of the rows. */
-function endsOf(errors: Float64Array, percent: number): LineInterval {
-  errors.sort();
+function endsOf({ count, at }: OrderStatistics, percent: number): LineInterval {
   const outside = (1 - percent / 100) / 2;
-  const last = errors.length - 1;
   // A new row's error is below the k-th smallest of n errors with probability k / (n + 1).
-  const below = Math.floor(outside * (errors.length + 1)) - 1;
-  const low = errors[Math.max(0, below)]!;
-  return { percent, low, high: errors[Math.min(last, last - below)]! };
+  const below = Math.floor(outside * (count + 1)) - 1;
+  return { percent, low: at(below), high: at(count - 1 - below) };
 }
 
 /** Trains on all rows, and adds to the model's facts an interval estimated from held-out rows. */
@@ -37,6 +36,7 @@ export async function trainWithInterval<Options extends { readonly exposure?: st
       ? [holdBack(facts, { share: 0.2, seed })]
       : crossSplits(facts, { folds: Math.min(5, data.rows), seed });
   const errors: number[] = [];
+  const counts = countWeights(session.host.arena, data);
   for (const split of splits) {
     await tryPart(
       session,
@@ -52,6 +52,7 @@ export async function trainWithInterval<Options extends { readonly exposure?: st
     );
   }
   const learnt = await train(session, request);
-  const interval = endsOf(Float64Array.from(errors), percent);
+  const weights = counts && splits.flatMap(({ held }) => Array.from(held, (row) => counts[row]!));
+  const interval = endsOf(sortWeighted(errors, weights), percent);
   return { ...learnt, facts: { ...learnt.facts, interval } };
 }

@@ -56,7 +56,7 @@ export async function numbersHere(
   const facts = trained.facts as Scoring;
   const { scores } = await scoreHere(session, lineOf(trained), data);
   const own = scores.subarray(0, rowsHere(data));
-  const { loss, exposure } = facts;
+  const { loss, exposure = data.exposureColumn } = facts;
   if (loss === undefined) return { kind: 'numbers', values: own, ...endsOf(facts, own) };
   const exposures =
     exposure === undefined ? undefined : exposuresOf(session.host.arena, data, exposure);

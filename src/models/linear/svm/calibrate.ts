@@ -114,6 +114,6 @@ export async function calibrate(
     session,
     request,
     { at: scores, width },
-    { lambda: 1 / weightOf(data), ...(weights && { weights: { ...weights, column: undefined } }) },
+    { lambda: 1 / weightOf(data), ...(weights && { weights }) },
   );
 }

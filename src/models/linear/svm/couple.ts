@@ -55,7 +55,7 @@ export async function couple(
   if (map === 0) {
     const scores = { at: await scoresOf(session, data, { ...own, width: K }), width: K };
     const sum = weightOf(data);
-    const weights = { at: costs + first * 8, total: data.rows, sum, column: undefined };
+    const weights = { at: costs + first * 8, total: data.rows, sum };
     map = await learnMap(session, request, scores, {
       lambda: 1 / sum,
       ...(costs > 0 && { weights }),

@@ -72,7 +72,7 @@ export async function solveSquares(
   const { machines: width = 1 } = loss;
   const { costs, mask } = await costsOf(session, asked, own);
   const at = costs + data.first * 8;
-  const weights = { at, total: data.rows, sum: data.rows, column: undefined };
+  const weights = { at, total: data.rows, sum: data.rows };
   const request = { ...asked, data: { ...data, weights } };
   const options = { ...loss, lambda, intercept, tolerance, passes, ...(from && { from }) };
   const solved = await solveLosses(session, request, options);

@@ -14,10 +14,16 @@ import type { Samples } from '../../../data/dataset.ts';
 import { labelsFor, requireClasses, taskOf } from '../../contract/labels.ts';
 import { defineModel } from '../../contract/define.ts';
 import { seeing } from '../../contract/seen.ts';
-import { classWeightOption, weightsInMemory } from '../../contract/weighing.ts';
+import {
+  classWeightOption,
+  countWeights,
+  weightsInMemory,
+  weightsOption,
+} from '../../contract/weighing.ts';
 import { isMostlyZeros } from '../../rows.ts';
 import { binnedBytes } from '../bins.ts';
-import { findColumn, type RowColumn } from '../../contract/row-columns.ts';
+import { findColumn } from '../../../data/rows/columns.ts';
+import { exposuresOf } from '../../contract/row-columns.ts';
 import {
   joinValidation,
   stopMetric,
@@ -41,7 +47,7 @@ import { evaluateTrees, predictTrees } from '../predict.ts';
 import { scoresAt } from '../score.ts';
 import { openGroups } from '../groups.ts';
 import { treesState, treeTensors, type TreesFacts } from '../stored.ts';
-import { firstTrees, openTable } from '../table.ts';
+import { firstTrees, openTable, treeWeights } from '../table.ts';
 import { boostGrow } from './program.ts';
 import { growEnds } from './ends.ts';
 import { checkLoss, linkOf, lossFact, lossNamed, lossOf, type Loss } from './loss.ts';
@@ -154,7 +160,7 @@ const options = {
   }),
   balanced: flag('the same as --class-weight balanced', false),
   ...classWeightOption,
-  weights: text('column with the weight of each row', { placeholder: 'COLUMN' }),
+  ...weightsOption,
 };
 
 type Options = Omit<ValuesOf<typeof options>, 'task'> & { readonly task: string };
@@ -203,7 +209,7 @@ async function firstScores(
   {
     from,
     exposures,
-  }: { readonly from: TrainedModel | undefined; readonly exposures: RowColumn | undefined },
+  }: { readonly from: TrainedModel | undefined; readonly exposures: Float32Array | undefined },
 ): Promise<number> {
   const { arena } = session.host;
   if (exposures === undefined) return from === undefined ? 0 : scoresAt(session, from, data);
@@ -211,12 +217,13 @@ async function firstScores(
   // Stride 2: each row has its score, then its tree count.
   const scores = arena.f32.subarray(at / 4, at / 4 + 2 * data.rows);
   if (from === undefined) scores.fill(0);
-  exposures.values.forEach((exposure, row) => (scores[2 * row]! += Math.log(exposure)));
+  exposures.forEach((exposure, row) => (scores[2 * row]! += Math.log(exposure)));
   return at;
 }
 
-const meanOf = (values: Float32Array) =>
-  values.reduce((sum, value) => sum + value, 0) / values.length;
+const meanOf = (values: Float32Array, weights: Float64Array | undefined) =>
+  values.reduce((sum, value, row) => sum + value * (weights?.[row] ?? 1), 0) /
+  (weights?.reduce((sum, weight) => sum + weight, 0) ?? values.length);
 
 /** The loss to minimize. @throws ERR_CONFIG if `from`, the model of a warm start, has a different loss */
 function lossFor(
@@ -332,16 +339,6 @@ async function findTrees(
   return best;
 }
 
-/** Weights with a smaller mean than this are assumed not to be counts. */
-const leastMean = 0.1;
-
-/** Rescales small weights, such as weights that sum to 1, to a mean of 1. Otherwise no leaf would reach `minLeaf`. */
-function asCounts(weights: Float32Array): Float32Array {
-  const known = weights.filter((weight) => weight > 0);
-  const mean = meanOf(known);
-  return mean < leastMean ? weights.map((weight) => weight / mean) : weights;
-}
-
 /** Maximum number of interleaved columns, chosen so that their histograms fit into the L1 cache. */
 const widthMax = 24;
 const widthOf = (columns: number) => Math.ceil(columns / Math.ceil(columns / widthMax));
@@ -372,9 +369,11 @@ async function prepare(session: Session, request: TrainRequest<Samples, ValuesOf
     ...held,
     width,
     sparse: isMostlyZeros(data),
-    ...(given.minLeaf === undefined && { weigh: asCounts }),
   });
-  const { binned, columns, exposures, known } = table;
+  const { binned, columns } = table;
+  const { arena } = session.host;
+  const exposures =
+    data.offsets === undefined ? undefined : exposuresOf(arena, data, data.exposureColumn!);
   const before = from && { from: from.facts as TreesFacts };
   const loss = lossFor(session, data, { given, weights: binned.weights, ...before });
   const K = data.classes.length;
@@ -386,9 +385,7 @@ async function prepare(session: Session, request: TrainRequest<Samples, ValuesOf
     outputs: K > 2 ? K : 1,
     link: linkOf(loss),
     ...lossFact(loss),
-    ...(exposures && { exposure: exposures.column }),
     ...(isRanking && { group, top }),
-    ...known,
   } as const;
   const own: BoostOptions = {
     ...binned,
@@ -398,7 +395,7 @@ async function prepare(session: Session, request: TrainRequest<Samples, ValuesOf
     width,
     ...shape,
     lambda,
-    minLeaf: given.minLeaf ?? usualLeaf,
+    minLeaf: given.minLeaf === undefined ? usualLeaf : given.minLeaf / (data.weights?.unit ?? 1),
     sample,
     patience,
     turns: Math.min(given.trees ?? rounds[finds ? 'found' : 'usual'], passes),
@@ -412,7 +409,7 @@ async function prepare(session: Session, request: TrainRequest<Samples, ValuesOf
     together: togetherOf(data, given),
     from: await firstScores(session, data, { from, exposures }),
     offset: (from?.facts as TreesFacts | undefined)?.offset ?? 0,
-    exposure: exposures === undefined ? 1 : meanOf(exposures.values),
+    exposure: exposures === undefined ? 1 : meanOf(exposures, countWeights(arena, data)),
     first: firstTrees(from),
   };
   return { given, data, facts, own, finds: finds && own.turns > own.patience };
@@ -481,6 +478,7 @@ export const boosting = defineModel({
     return binned + rows * (16 * outputs + 4 * sketched.threads);
   },
   state: treesState,
+  sampleWeights: treeWeights,
   train: seeing(async (session, request) => {
     const { seed } = request;
     const { given, data, facts, own, finds } = await prepare(session, request);

@@ -16,14 +16,14 @@ import { labelsFor, requireClasses, taskOf } from '../../contract/labels.ts';
 import { classFacts, defineModel } from '../../contract/define.ts';
 import { seeing } from '../../contract/seen.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../contract/model.ts';
-import { choice, flag, integer, number, text, type Metrics } from '../../contract/options.ts';
+import { choice, flag, integer, number, type Metrics } from '../../contract/options.ts';
 import { bufferOf, cellsOf, run } from '../../contract/run.ts';
 import { evaluateTrees, predictTrees } from '../predict.ts';
 import { checkInterval, intervalOption } from '../../contract/number-loss.ts';
-import { classWeightOption, weightsInMemory } from '../../contract/weighing.ts';
+import { classWeightOption, weightsInMemory, weightsOption } from '../../contract/weighing.ts';
 import { binnedBytes } from '../bins.ts';
 import { treesState, treeTensors } from '../stored.ts';
-import { firstTrees, openTable } from '../table.ts';
+import { firstTrees, openTable, treeWeights } from '../table.ts';
 import { forestGrow, type GrowOptions } from './program.ts';
 import { drawsOf, type Draws } from './draws.ts';
 import { agreeOnRoom, hasLists } from './room.ts';
@@ -58,7 +58,7 @@ const options = {
   balanced: flag('the same as --class-weight balanced', false),
   ...classWeightOption,
   ...intervalOption,
-  weights: text('column with the weight of each row', { placeholder: 'COLUMN' }),
+  ...weightsOption,
 };
 
 /** The trees for a target, and the data with this target as its label. */
@@ -181,6 +181,7 @@ export const randomForest = defineModel({
   // The estimate includes only one thread's row lists: more threads grow trees only if memory is left.
   needs: (sketched) => binnedBytes(sketched, hasLists(sketched.data)) + sketched.data.rows * 33,
   state: treesState,
+  sampleWeights: treeWeights,
   train: seeing(async (session, request) => {
     const { data, options: given, seed, from, passes = Infinity } = request;
     const { targets } = data;
@@ -200,12 +201,12 @@ export const randomForest = defineModel({
     };
     const sparse = hasLists(data);
     const table = await openTable(session, data, { ...given, width: 1, sparse, weigh });
-    const { binned, columns, known: schema } = table;
+    const { binned, columns } = table;
     const share = isNumber ? columns.length / 3 : Math.floor(Math.sqrt(columns.length));
     const first = firstTrees(from);
     const before = first?.trees ?? 0;
     const most = Math.max(before, Math.min(given.trees, before + passes));
-    const facts = { task, features: data.columns, link: 'votes', offset: 0, ...schema } as const;
+    const facts = { task, features: data.columns, link: 'votes', offset: 0 } as const;
     const options: GrowOptions = {
       ...binned,
       columns,
@@ -243,7 +244,7 @@ export const randomForest = defineModel({
     const held = targets && holding(models.map((trained, t) => ({ ...targets[t]!, trained })));
     return {
       run,
-      ...(held ? { ...held, facts: { ...held.facts, ...schema } } : models[0]!),
+      ...(held ?? models[0]!),
       passes: trees - before,
       async judge() {
         const outOfBag = isKnown ? known : await judgeAll(session, grown, bags);

@@ -1,0 +1,160 @@
+// Takes sample weights and exposures out of a training set as it is loaded, so that no model can learn from them.
+//
+//   --weights COLUMN    → Samples.weights; rows of weight 0 are dropped. A table with a header loses the column. Data
+//                         whose columns go by position keeps its place, with zeros: Samples.weightColumn.
+//   --exposure COLUMN   → Samples.offsets, its logarithm. The place stays, with zeros: predictions read it in later data.
+import { SystemError } from '../../base/errors.ts';
+import type { Arena } from '../../memory/arena.ts';
+import type { Samples } from '../dataset.ts';
+import { sumOf } from '../lists.ts';
+import { clearColumn, columnOf, findColumn, removeColumn } from '../rows/columns.ts';
+import { keepRows } from './drop-rows.ts';
+import type { SamplesOptions } from './sample-options.ts';
+import { rescaleWeights, sumWeights, type Gather } from './weight-scale.ts';
+
+export type RowColumnOptions = Pick<SamplesOptions, 'rowColumns' | 'weightRules' | 'like'>;
+
+type Context = { readonly arena: Arena; readonly gather: Gather };
+
+const isWeight = (value: number) => value >= 0 && value < Infinity;
+const isPositive = (value: number) => value > 0 && value < Infinity;
+
+/** The message for the first invalid value of a column, if there is one. */
+function describeInvalid(
+  { first, rowNumbers }: Samples,
+  values: Float32Array,
+  { option, name }: { readonly option: 'weights' | 'exposure'; readonly name: string },
+): string | undefined {
+  const isValid = option === 'weights' ? isWeight : isPositive;
+  const row = values.findIndex((value) => !isValid(value));
+  if (row < 0) return undefined;
+  const found = Number.isNaN(values[row]) ? 'has none' : `has ${values[row]}`;
+  const rule = `each row needs a number ${option === 'weights' ? 'from 0 on' : 'above 0'}`;
+  return `--${option} ${name}: row ${(rowNumbers?.[row] ?? first + row) + 1} ${found}; ${rule}`;
+}
+
+/** The weights of this host's rows; invalid ones are 0. */
+const readWeights = (arena: Arena, data: Samples, column: number) =>
+  Float64Array.from(columnOf(arena, data, column), (weight) => (isWeight(weight) ? weight : 0));
+
+/**
+ * Checks the weights of all hosts. `rows`: the rows of this host that have a positive weight. `dropped`: the number of
+ * other rows on all hosts. @throws ERR_CONFIG without the column, ERR_DATA for invalid weights
+ */
+export async function checkWeights(
+  { arena, gather }: Context,
+  data: Samples,
+  { rowColumns, weightRules }: RowColumnOptions,
+) {
+  const name = rowColumns!['weights']!;
+  const values = columnOf(arena, data, findColumn(data, name, 'weights'));
+  const rows = Int32Array.from(values.keys()).filter((row) => isPositive(values[row]!));
+  const invalid = describeInvalid(data, values, { option: 'weights', name }) ?? '';
+  const hosts = await gather({ invalid, rows: rows.length });
+  const message = hosts.find((host) => host.invalid !== '')?.invalid;
+  if (message !== undefined && weightRules?.dropsInvalid !== true) {
+    throw new SystemError('ERR_DATA', message);
+  }
+  const positive = sumOf(hosts, (host) => host.rows);
+  if (positive === 0) {
+    const rule = 'all rows weigh 0; some need a weight above 0';
+    throw new SystemError('ERR_DATA', `--weights ${name}: ${rule}`);
+  }
+  const warnings = message === undefined ? [] : [`${message}, and such rows are left out`];
+  return { rows, dropped: data.rows - positive, warnings };
+}
+
+/** Notes on what became of the weights. `dropped`: the number of rows of weight 0. */
+export function describeWeights({ weights }: Samples, dropped: number): string[] {
+  if (weights === undefined) return [];
+  const { unit = 1 } = weights;
+  return [
+    ...(dropped === 0 ? [] : [`${dropped} ${dropped === 1 ? 'row' : 'rows'} of weight 0 left out`]),
+    ...(unit === 1 ? [] : [`a weight of ${Number(unit.toPrecision(3))} counts as one row`]),
+    'scores count every row once, whatever it weighs',
+  ];
+}
+
+/** Copies a number for each row into the host's memory, and returns its address. */
+export function placeRowValues(arena: Arena, values: ArrayLike<number>): number {
+  const at = arena.allocate(values.length * 8 + 16);
+  arena.f64.set(values, at / 8);
+  return at;
+}
+
+/** Sets a column to 0, and marks it as one that later files may lack. */
+function reserveColumn(arena: Arena, data: Samples, column: number): Samples {
+  const { schema } = data;
+  const features = schema?.features.map((feature) =>
+    feature.to === column ? ({ ...feature, mean: 0, aside: true } as const) : feature,
+  );
+  const blocks = data.blocks.map(clearColumn(arena, data, column));
+  return { ...data, blocks, ...(schema && { schema: { ...schema, features: features! } }) };
+}
+
+async function takeWeights(
+  { arena, gather }: Context,
+  data: Samples,
+  { rowColumns, weightRules, like }: RowColumnOptions,
+): Promise<Samples> {
+  const name = rowColumns?.['weights'];
+  if (name === undefined) return data;
+  const column = findColumn(data, name, 'weights');
+  const given = readWeights(arena, data, column);
+  const isLegacy = weightRules?.legacy === true;
+  const { weights, unit } = await rescaleWeights(given, gather);
+  const counts = isLegacy ? given : weights;
+  const sum = await sumWeights(counts, gather);
+  const scale = isLegacy ? ({ unit: 1, legacy: true } as const) : { unit };
+  // A column that is the exposure too is read from later data.
+  const isExposed = name === rowColumns?.['exposure'];
+  const hasPlace = isExposed || like?.schema?.features.some((feature) => feature.name === name);
+  const isRemoved = data.schema?.named === true && data.columns > 1 && !hasPlace && !isLegacy;
+  const rest = isRemoved
+    ? removeColumn(arena, data, column)
+    : { ...reserveColumn(arena, data, column), ...(!isExposed && { weightColumn: column }) };
+  return { ...rest, weights: { at: placeRowValues(arena, counts), total: sum, sum, ...scale } };
+}
+
+/** The logarithms of the exposures in a column. @throws ERR_DATA unless all are positive */
+export function readOffsets(arena: Arena, data: Samples, column: number): Float64Array {
+  const values = columnOf(arena, data, column);
+  const name = data.columnNames[column] ?? String(column + data.base);
+  const invalid = describeInvalid(data, values, { option: 'exposure', name });
+  if (invalid !== undefined) throw new SystemError('ERR_DATA', invalid);
+  return Float64Array.from(values, Math.log);
+}
+
+/** Moves weights and exposures out of the columns of rows in memory. @throws ERR_CONFIG, ERR_DATA */
+export async function takeRowColumns(
+  context: Context,
+  data: Samples,
+  options: RowColumnOptions,
+): Promise<Samples> {
+  const { arena, gather } = context;
+  const { exposure } = options.rowColumns ?? {};
+  const offsets = exposure && readOffsets(arena, data, findColumn(data, exposure, 'exposure'));
+  let rest = await takeWeights(context, data, options);
+  if (offsets) {
+    const exposureColumn = findColumn(rest, exposure, 'exposure');
+    const reserved = reserveColumn(arena, rest, exposureColumn);
+    rest = { ...reserved, offsets: placeRowValues(arena, offsets), exposureColumn };
+  }
+  if (data.storage !== 'csr') return rest;
+  const entries = await gather(sumOf(rest.blocks, ({ nonzeros }) => nonzeros));
+  return { ...rest, nonzeros: sumOf(entries, (count) => count) };
+}
+
+/** Drops the rows of weight 0 from a training set of one host, and takes out its weights and exposures. */
+export async function prepareLocalRows(arena: Arena, data: Samples, options: RowColumnOptions) {
+  const context: Context = { arena, gather: (local) => Promise.resolve([local]) };
+  if (options.rowColumns?.['weights'] === undefined) {
+    return { data: await takeRowColumns(context, data, options), notes: [], warnings: [] };
+  }
+  const { rows, dropped, warnings } = await checkWeights(context, data, options);
+  const fixedClasses = options.like !== undefined;
+  const kept =
+    dropped === 0 ? data : { ...keepRows(arena, data, { rows, fixedClasses }), rowNumbers: rows };
+  const taken = await takeRowColumns(context, kept, options);
+  return { data: taken, notes: describeWeights(taken, dropped), warnings };
+}

@@ -1,0 +1,47 @@
+// Decides how many rows a sample weight stands for. Defaults such as λ = 1 / rows and minimum leaf sizes count rows, so
+// a weight of 2 must count as two rows, but weights of 0.000002 or 2,000,000 must not count as that many.
+//
+//   mean from ¼ to 10, or counts         as given
+//   small multiples of the smallest      divided by the smallest
+//   others                               divided by their mean
+
+/** Weights with a mean in this range are on the scale of rows. */
+const [MEAN_MIN, MEAN_MAX] = [0.25, 10];
+/** Whole numbers are counts, unless their mean is above `COUNT_MAX`, or they have a divisor from `DIVISOR_MAX` on. */
+const [COUNT_MAX, DIVISOR_MAX] = [10_000, 10];
+/** Relative error of a ratio of two 32-bit floats, with room to spare. */
+const ROUNDING = 1e-6;
+
+/** Returns the values of all hosts, given those of this one. */
+export type Gather = <T>(local: T) => Promise<readonly T[]>;
+
+const gcd = (a: number, b: number): number => (b === 0 ? a : gcd(b, a % b));
+
+const isWhole = (x: number) => Math.abs(x - Math.round(x)) <= ROUNDING * x;
+
+/** Sums over all hosts. The order of addition depends on their number: rounding to f32 removes the bits that differ. */
+export async function sumWeights(weights: Float64Array, gather: Gather): Promise<number> {
+  const sums = await gather(weights.reduce((sum, weight) => sum + weight, 0));
+  return Math.fround(sums.reduce((all, sum) => all + sum, 0));
+}
+
+/** The weights on the scale of rows, and `unit`, the given weight that counts as one row. Some must be positive. */
+export async function rescaleWeights(given: Float64Array, gather: Gather) {
+  const positive = given.filter((weight) => weight > 0);
+  const hosts = await gather({
+    rows: positive.length,
+    smallest: positive.reduce((least, weight) => Math.min(least, weight), Number.MAX_VALUE),
+    divisor: positive.every(Number.isInteger) ? positive.reduce(gcd, 0) : -1,
+  });
+  const mean = (await sumWeights(given, gather)) / hosts.reduce((all, { rows }) => all + rows, 0);
+  const divisors = hosts.map(({ divisor }) => divisor);
+  const areCounts =
+    !divisors.includes(-1) && divisors.reduce(gcd) < DIVISOR_MAX && mean <= COUNT_MAX;
+  if (areCounts || (mean >= MEAN_MIN && mean <= MEAN_MAX)) return { weights: given, unit: 1 };
+  const smallest = Math.min(...hosts.map((host) => host.smallest));
+  const areMultiples = await gather(positive.every((weight) => isWhole(weight / smallest)));
+  if (mean <= MEAN_MAX * smallest && areMultiples.every(Boolean)) {
+    return { weights: given.map((weight) => Math.round(weight / smallest)), unit: smallest };
+  }
+  return { weights: given.map((weight) => weight / mean), unit: mean };
+}

@@ -1,0 +1,97 @@
+// Loads a training set with sample weights or exposures from files. If some rows weigh 0, the files are read again
+// without them, so that column types, categories, words, classes and the shares of the hosts are those of the others.
+import { toFault } from '../../base/errors.ts';
+import type { Preprocessing } from '../preprocessing.ts';
+import type { Probes } from '../probe/shapes.ts';
+import { shapeOf } from '../table/profile.ts';
+import { weightsIn } from '../table/weighted-means.ts';
+import { keepRows } from './drop-rows.ts';
+import { checkWeights, describeWeights, takeRowColumns } from './row-columns.ts';
+import type { LoadedSamples, SamplesOptions } from './sample-options.ts';
+import type { Session } from './session.ts';
+import { ofOwnRows, ownRows } from './shares.ts';
+
+type Load = (session: Session, probes: Probes, options: SamplesOptions) => Promise<LoadedSamples>;
+type Files = { readonly load: Load; readonly probes: Probes; readonly options: SamplesOptions };
+type Like = Preprocessing<'samples'>;
+
+const createContext = (session: Session) => ({
+  arena: session.arena,
+  gather: <T>(local: T) => ofOwnRows(session, local),
+});
+
+/** Makes the preprocessing of an earlier model read the weight column: it is appended, if the model lacks it. */
+function addWeightFeature(like: Like, name: string): Like {
+  const { schema, columns } = like;
+  if (schema?.named !== true || schema.features.some((feature) => feature.name === name)) {
+    return like;
+  }
+  const { at = schema.fields } = schema.leftOut.find((column) => column.name === name) ?? {};
+  const extended = {
+    ...schema,
+    features: [...schema.features, { kind: 'number', name, at, to: columns } as const],
+    leftOut: schema.leftOut.filter((column) => column.name !== name),
+    ...(schema.targets && {
+      targets: schema.targets.map((target) => ({ ...target, to: target.to + 1 })),
+    }),
+  };
+  return { ...like, columns: columns + 1, schema: extended };
+}
+
+/** Reads the files without their rows of weight 0. The parsers of tables skip them; other formats are compacted. */
+async function loadPositive(session: Session, { load, probes, options }: Files) {
+  const isTable = probes[0].format === 'csv';
+  const weightField = isTable ? weightsIn(probes[0], options) : -1;
+  const skipping = probes.map((probe) => ({ ...probe, shape: { ...shapeOf(probe), weightField } }));
+  const reader = isTable ? session : { ...session, whole: true };
+  const data = await load(reader, isTable ? (skipping as unknown as Probes) : probes, options);
+  const { rows, dropped, warnings } = await checkWeights(createContext(reader), data, options);
+  // A row of a table is still here if its weight is invalid, or 0 in a rare notation.
+  if (dropped === 0 || (!reader.whole && session.world.size > 1)) return { data, warnings };
+  const kept = keepRows(session.arena, data, { rows, fixedClasses: options.like !== undefined });
+  return { data: { ...data, ...kept, ...ownRows(session, kept.blocks, kept) }, warnings };
+}
+
+async function loadWeighted(session: Session, files: Files) {
+  const { load, probes, options } = files;
+  const { arena } = session;
+  const isLegacy = options.weightRules?.legacy === true;
+  const mark = arena.mark();
+  const all = await load(session, probes, options).catch((error: unknown) => {
+    // The cells that cannot be read may be in rows of weight 0.
+    if (toFault(error).code !== 'ERR_DATA' || probes[0].format !== 'csv' || isLegacy) throw error;
+    return undefined;
+  });
+  const checked = all && (await checkWeights(createContext(session), all, options));
+  if (all && checked && (checked.dropped === 0 || isLegacy)) {
+    return { data: all, dropped: 0, warnings: checked.warnings };
+  }
+  arena.release(mark);
+  const { data, warnings } = await loadPositive(session, files);
+  const hasNumbers =
+    checked?.rows.length === data.rows && (session.whole || session.world.size === 1);
+  return {
+    data: { ...data, ...(hasNumbers && { rowNumbers: checked.rows }) },
+    dropped: checked?.dropped ?? 0,
+    warnings: checked?.warnings ?? warnings,
+  };
+}
+
+/** @throws as `load`; ERR_CONFIG if a named column is absent, ERR_DATA for its invalid values */
+export async function loadWithRowColumns(session: Session, files: Files): Promise<LoadedSamples> {
+  const { load, probes, options } = files;
+  const name = options.rowColumns?.['weights'];
+  const like = name !== undefined && options.like && addWeightFeature(options.like, name);
+  const { data, dropped, warnings } =
+    name === undefined
+      ? { data: await load(session, probes, options), dropped: 0, warnings: [] }
+      : await loadWeighted(session, { ...files, options: { ...options, ...(like && { like }) } });
+  const taken = await takeRowColumns(createContext(session), data, options);
+  return {
+    ...data,
+    ...taken,
+    labels: data.labels,
+    notes: [...(data.notes ?? []), ...describeWeights(taken, dropped)],
+    warnings: [...data.warnings, ...warnings],
+  };
+}
