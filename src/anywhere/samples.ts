@@ -17,6 +17,7 @@ import {
 } from './row-model.ts';
 import { openRows } from './rows.ts';
 import type { OperatingPoint } from '../judging/wanted.ts';
+import { getLabelOffset } from '../models/contract/label-offset.ts';
 
 type Facts = {
   readonly classes: readonly string[];
@@ -78,8 +79,9 @@ export const scoresBy =
     const { classes: names, labels: classes = names, operatingPoint: point } = facts;
     if (classes.length === 0) {
       const isDate = predictsDates(facts);
+      const offset = getLabelOffset(facts);
       const predict = (row: Given) => {
-        const [value = NaN] = score(encode(row));
+        const value = (score(encode(row))[0] ?? NaN) + offset;
         return isDate ? dayText(value) : value;
       };
       const endsOf = openEnds?.(facts as never, tensors);
@@ -87,7 +89,7 @@ export const scoresBy =
         const own = encode(row);
         const value = score(own)[0]!;
         const [low, high] = endsOf!(own, value);
-        return { value, low, high };
+        return { value: value + offset, low: low + offset, high: high + offset };
       };
       return { classes, predict, probabilities: withoutClasses, ...(endsOf && { interval }) };
     }

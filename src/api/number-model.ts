@@ -14,6 +14,7 @@ import type { Answer, OneRow } from './one-image.ts';
 import { Predictor, withoutInterval } from './predictor.ts';
 import type { AnyRow } from './rows.ts';
 import type { RowChecks } from './strict.ts';
+import { getLabelOffset } from '../models/contract/label-offset.ts';
 
 /** Options of a prediction that also returns its interval. */
 export type WithInterval = RowChecks & { readonly interval: true };
@@ -61,7 +62,9 @@ export class NumberModel {
 
   /** Intercept of a linear model. */
   get intercept(): number {
-    return this.#predictor.fitted.facts['intercept'] as number;
+    const { facts } = this.#predictor.fitted;
+    const intercept = facts['intercept'] as number;
+    return typeof intercept === 'number' ? intercept + getLabelOffset(facts) : intercept;
   }
 
   /** The λ of a lasso or an elastic net. */

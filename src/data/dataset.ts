@@ -38,6 +38,16 @@ export type LabelChoice = {
   readonly why?: string;
 };
 
+/** The offset and scale of numeric labels (label-scaling.ts). Only the rows that a model trains on have them. */
+export type LabelScaling = {
+  /** Was subtracted from the labels before they were rounded to f32. Absent for labels that are not far from 0. */
+  readonly labelOffset?: number;
+  /** Robust spread of the labels. Defaults that have the unit of the labels derive from it. */
+  readonly labelScale?: number;
+  /** Median of the labels minus the offset. It is not saved. */
+  readonly labelMedian?: number;
+};
+
 /** One of several columns that are predicted together. */
 export type Target = Omit<LabelChoice, 'isGuessed'> & {
   /** Names of the classes, in their order; empty for numbers. */
@@ -48,6 +58,7 @@ export type Target = Omit<LabelChoice, 'isGuessed'> & {
   readonly place: number;
   /** The same for `SampleBlock.exact`. */
   readonly exact?: number;
+  readonly scaling?: LabelScaling;
 };
 
 /** Byte offsets into the shared memory. Offsets that the storage does not use are 0. */
@@ -118,7 +129,7 @@ export type SampleFile = DataFile & {
 };
 
 /** Samples with a label each. */
-export type Samples = {
+export type Samples = LabelScaling & {
   readonly kind: 'samples';
   /** Default 'class'. With 'number' (regression), targets are f32 and `classes` is empty. With 'none', they are −1. */
   readonly labels?: Labelling;

@@ -6,7 +6,16 @@ import type { Corpus, Dataset, Ratings, Samples } from './dataset.ts';
 type Variants = {
   readonly samples: Pick<
     Samples,
-    'storage' | 'columns' | 'base' | 'classes' | 'scale' | 'schema' | 'image' | 'weightColumn'
+    | 'storage'
+    | 'columns'
+    | 'base'
+    | 'classes'
+    | 'scale'
+    | 'schema'
+    | 'image'
+    | 'weightColumn'
+    | 'labelOffset'
+    | 'labelScale'
   >;
   readonly corpus: Pick<
     Corpus,

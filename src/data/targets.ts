@@ -37,9 +37,10 @@ export function labelledAt(
 
 /** The rows with one of the targets as the label. */
 export function withTarget({ targets: _, ...data }: Samples, target: Target): Samples {
-  const { classes, wanted, place, exact, ...label } = target;
+  const { classes, wanted, place, exact, scaling, ...label } = target;
   return {
     ...data,
+    ...scaling,
     labels: label.labels,
     label: { ...label, isGuessed: false },
     classes,

@@ -20,6 +20,7 @@ import { writeXgboost } from '../models/trees/xgboost/write.ts';
 import type { ConvertJob, JobDone, JobHooks } from './job.ts';
 import { openModel } from './saved-model.ts';
 import { withHost } from './housing.ts';
+import { getLabelOffset } from '../models/contract/label-offset.ts';
 
 declare const PERPETUUM_VERSION: string;
 
@@ -58,13 +59,26 @@ function treesText(arena: Arena, trained: TrainedModel, from: string): string {
   return writeXgboost(facts, values);
 }
 
+/** The warning for a format whose predictions are f32, which cannot hold all digits of labels near `offset`. */
+function describeRounding(path: string, offset: number): string {
+  const spacing = 2 ** (Math.floor(Math.log2(Math.abs(offset))) - 23);
+  const rule = `${path} predicts 32-bit floats, which are ${Number(spacing.toPrecision(2))} apart near ${offset}`;
+  return `${rule}; FILE.onnx keeps all digits`;
+}
+
 /** Writes a saved model for other programs: as ONNX, trees for XGBoost, or a network for PyTorch. */
-async function writeOther(arena: Arena, { from, to }: ConvertJob): Promise<string> {
+async function writeOther(
+  arena: Arena,
+  { from, to }: ConvertJob,
+  { onEvent }: Pick<JobHooks, 'onEvent'>,
+): Promise<string> {
   const { trained } = await openModel(from, arena);
   requireOne(trained.facts, 'convert');
   const { model, facts } = trained;
   const isNet = model === 'dnn' || model === 'cnn';
   const isOnnx = to.endsWith('.onnx');
+  const offset = getLabelOffset(facts);
+  if (offset !== 0 && !isOnnx) onEvent({ kind: 'warning', text: describeRounding(to, offset) });
   const write = async (content: Uint8Array | string) => {
     await makeFolder(dirname(resolve(to)));
     await writeWhole(to, to, [content]);
@@ -157,7 +171,7 @@ export function convertJob(job: ConvertJob, { makeHost, onEvent }: JobHooks): Pr
       throw new SystemError('ERR_CONFIG', `${rule}; it is not there`);
     }
     const model = await (isRemote || found?.isDirectory() === true
-      ? writeOther(arena, job)
+      ? writeOther(arena, job, { onEvent })
       : takeOver(arena, job, { onEvent }));
     return { command: 'convert', model, to: job.to };
   });

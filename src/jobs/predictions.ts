@@ -13,6 +13,7 @@ import { chanceName } from '../judging/wanted.ts';
 import type {
   Beside,
   CodePredictions,
+  NumberPredictions,
   Predictions,
   TargetPredictions,
 } from '../models/contract/predictions.ts';
@@ -52,13 +53,17 @@ const digits = { probability: 6, share: 4, f32: 6, f64: 9 } as const;
 
 const rounded = (value: number, places: number) => Number(value.toPrecision(places));
 
+/** Significant digits of predicted numbers. 17 identify any f64. */
+const countDigits = ({ values, offsetDigits = 0 }: NumberPredictions): number =>
+  values instanceof Float32Array ? digits.f32 : Math.min(17, digits.f64 + offsetDigits);
+
 type OnePrediction = Exclude<Predictions, TargetPredictions>;
 
 function tableOf(predictions: OnePrediction): Table {
   switch (predictions.kind) {
     case 'numbers': {
       const { values, ends, dated, beside = [] } = predictions;
-      const places = values instanceof Float32Array ? digits.f32 : digits.f64;
+      const places = countDigits(predictions);
       const endAt = (name: 'low' | 'high'): Beside => {
         return { name, of: (row) => rounded(ends![name][row]!, places) };
       };
@@ -122,15 +127,16 @@ function* plainLines(predictions: OnePrediction): Generator<string> {
   switch (predictions.kind) {
     case 'numbers': {
       const { values, ends, dated } = predictions;
+      const places = countDigits(predictions);
       if (dated) for (const value of values) yield dayText(value);
       else if (ends !== undefined) {
         const cells = [values, ends.low, ends.high] as const;
         for (const row of values.keys()) {
-          yield cells.map((of) => of[row]!.toPrecision(digits.f64)).join(' ');
+          yield cells.map((of) => of[row]!.toPrecision(places)).join(' ');
         }
       } else if (values instanceof Float64Array) {
-        for (const value of values) yield value.toPrecision(digits.f64);
-      } else for (const value of values) yield String(rounded(value, digits.f32));
+        for (const value of values) yield value.toPrecision(places);
+      } else for (const value of values) yield String(rounded(value, places));
       return;
     }
     case 'classes': {

@@ -29,6 +29,8 @@ type Training = {
   readonly filed?: true;
   /** Share by which the objective may differ: each host has a part of the state, or the arithmetic has changed since. */
   readonly near?: number;
+  /** Its defaults were derived from the labels in another way than today, and it keeps them. */
+  readonly rawLabels?: true;
 };
 
 /** Trainings of 2076bdf8, by the folder of their state. Options have their values in the release, where later defaults may differ. */
@@ -39,7 +41,7 @@ const first: Readonly<Record<string, Training>> = {
   },
   dml: { line: 'dml classes.csv --rank 2 --tolerance 0 --passes 12' },
   dnn: { line: 'dnn classes.csv --layers 8 --passes 5 --batch-size 16 --consistency bsp' },
-  'elastic-net': { line: 'elastic-net numbers.csv --loss huber --path 9' },
+  'elastic-net': { line: 'elastic-net numbers.csv --loss huber --path 9', rawLabels: true },
   kmeans: { line: 'kmeans classes.csv --clusters 5 --tolerance 0 --restarts 3' },
   lasso: { line: 'lasso numbers.csv --path 9 --lambda-ratio 0.01' },
   lda: { line: 'lda texts.tsv --topics 8 --passes 6' },
@@ -98,7 +100,7 @@ const second: Readonly<Record<string, Training>> = {
     line: 'random-forest classes.csv --trees 40 --weights b',
     legacyWeights: true,
   },
-  huber: { line: 'elastic-net numbers.csv --loss huber --path 9' },
+  huber: { line: 'elastic-net numbers.csv --loss huber --path 9', rawLabels: true },
   'kmeans-weights': {
     line: 'kmeans classes.csv --clusters 5 --tolerance 0 --weights b',
     legacyWeights: true,
@@ -109,7 +111,7 @@ const second: Readonly<Record<string, Training>> = {
   },
   'mf-als': { line: 'mf ratings.csv --solver als --rank 5 --passes 6 --tolerance 0' },
   pca: { line: 'pca wide.csv --components 3 --tolerance 0 --passes 9' },
-  'svr-hinge': { line: 'svr numbers.csv --loss hinge --tolerance 1e-9' },
+  'svr-hinge': { line: 'svr numbers.csv --loss hinge --tolerance 1e-9', rawLabels: true },
   'two-hosts-boosting': { line: 'boosting classes.csv --trees 8 --depth 5', threads: twoHosts },
   'two-hosts-dnn': { line: `dnn classes.csv --layers 8 ${net}`, threads: twoHosts, near: 0.2 },
   'two-hosts-kmeans': {
@@ -165,7 +167,7 @@ async function store(name: string): Promise<void> {
   rmSync(name, { recursive: true, force: true });
   mkdirSync(name, { recursive: true });
   const written = new Date().toISOString();
-  await writeState(name, { ...own, partitions: 16, identity, written }, kept);
+  await writeState(name, { ...own, partitions: 16, labelScaling: true, identity, written }, kept);
 }
 
 type Going = {
@@ -208,10 +210,11 @@ for (const [name, training] of Object.entries(trainings)) {
   test(`stored states: ${name}`, async () => {
     const stores = name.includes(`/${process.env['STORE']}/`);
     if (stores) await (training.filed ? storeFiles(name, training) : store(name));
+    const keeping = { everyMs: 3_600_000, hasRawLabels: true, begin: () => ({ keep() {} }) };
     const whole = await trainAt(
       { ...jobOf(line), partitions, ...(legacyWeights && { legacyWeights }) },
       { threads },
-      () => ({}),
+      () => (training.rawLabels ? { keeping } : {}),
     );
     for (const place of threads.length > 1 ? [threads, [2]] : [[2]]) {
       const { done, said } = await goOn(name, { threads: place });

@@ -6,7 +6,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createMemory, openArena } from '../../src/memory/arena.ts';
 import { planLayout } from '../../src/memory/layout.ts';
-import { deltaOf } from '../../src/models/contract/number-loss.ts';
+import { together } from '../../src/base/together.ts';
+import { fitLabelScaling, sampleLabels } from '../../src/data/label-scaling.ts';
 import { noData } from '../helpers/hosts.ts';
 import { runLine } from '../helpers/run-line.ts';
 import { fakeWorlds } from '../helpers/worlds.ts';
@@ -39,7 +40,10 @@ test("Huber's δ of many rows is the same on any number of hosts", async () => {
           value: 0,
         };
         const data = { ...noData, labels: 'number', rows, first: first!, blocks: [block] } as const;
-        return deltaOf({ host: { arena }, world }, data);
+        return together(world, 'labels', async ({ gather }) => {
+          const sample = await sampleLabels(arena, data, { size: 100_000, gather });
+          return fitLabelScaling(sample).labelScale;
+        });
       });
       return Promise.all(deltas);
     }),

@@ -7,6 +7,7 @@ import { onTable } from './files.ts';
 import { tableIn } from './predictions.ts';
 import { readLines, type GivenTable } from './separated.ts';
 import { showPredictions } from './view.ts';
+import { countOffsetDigits } from '../../models/contract/label-offset.ts';
 
 /** Data that the command has written into the page. */
 export type PageData = {
@@ -24,7 +25,16 @@ const model = openAny(
 );
 const { facts } = card;
 const wanted = wantedIn(facts);
-const shown = { model, wanted, schema: facts.schema, label, columns, rowsAtOnce: 100 };
+const offsetDigits = countOffsetDigits(facts);
+const shown = {
+  model,
+  wanted,
+  offsetDigits,
+  schema: facts.schema,
+  label,
+  columns,
+  rowsAtOnce: 100,
+};
 const names = new Set(columns);
 
 async function take(given: GivenTable): Promise<void> {

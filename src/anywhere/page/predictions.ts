@@ -109,6 +109,8 @@ export type Asked = {
   readonly model: RowModel;
   /** Index of the class of interest, or −1. */
   readonly wanted: number;
+  /** Leading digits that predicted numbers share, which are shown beside the usual ones. */
+  readonly offsetDigits?: number;
 };
 
 export type Said = {
@@ -126,12 +128,12 @@ type Row = Readonly<Record<string, string | null>>;
 export const rowOf = ({ names }: Table, cells: readonly string[]): Row =>
   Object.fromEntries(names.map((name, i) => [name, cells[i] || null]));
 
-const rounded = (x: number) => String(Number(x.toPrecision(6)));
-const textOf = (value: Prediction) =>
+const rounded = (x: number, moreDigits = 0) => String(Number(x.toPrecision(6 + moreDigits)));
+const textOf = (value: Prediction, offsetDigits?: number) =>
   typeof value === 'number'
-    ? rounded(value)
+    ? rounded(value, offsetDigits)
     : typeof value === 'object'
-      ? value.map(rounded).join(' ')
+      ? value.map((x) => rounded(x)).join(' ')
       : String(value);
 
 /** Probabilities of classes; undefined for models that have none. */
@@ -145,15 +147,15 @@ const classOf = ({ model, wanted }: Asked, value: Prediction) =>
   wanted < 0 ? model.classes.indexOf(value) : wanted;
 
 export function predictRow(asked: Asked, row: Row): Said {
-  const { model } = asked;
+  const { model, offsetDigits } = asked;
   try {
     const value = model.predict(row);
     const chance = sharesOf(model, row)?.[classOf(asked, value)];
     const range = model.interval?.(row);
     return {
-      text: textOf(value),
+      text: textOf(value, offsetDigits),
       ...(chance !== undefined && { chance }),
-      ...(range && { ends: [textOf(range.low), textOf(range.high)] }),
+      ...(range && { ends: [textOf(range.low, offsetDigits), textOf(range.high, offsetDigits)] }),
     };
   } catch (error) {
     return { text: (error as Error).message, isWrong: true };

@@ -182,6 +182,7 @@ const begunWith = ([state]: Begun['states']) => ({
   hosts: state?.kept.hosts,
   hasAllColumns: state !== undefined && state.occurring !== true,
   isUncentred: state !== undefined && state.centred !== true,
+  hasRawLabels: state !== undefined && state.labelScaling !== true,
 });
 
 /**
@@ -348,6 +349,7 @@ export async function openCheckpoint(
   const isSaved = warnLate(job, everyMs, hooks);
   const occurring = !begunWith(states).hasAllColumns;
   const centred = !begunWith(states).isUncentred;
+  const labelScaling = !begunWith(states).hasRawLabels;
   return {
     keeping: openRuns(begun, files, {
       everyMs,
@@ -358,7 +360,8 @@ export async function openCheckpoint(
         if (kept.filed && own === undefined) return;
         isSaved();
         const written = new Date().toISOString();
-        writer.put(kept, { ...of, partitions, occurring, centred, written, files: own });
+        const flags = { occurring, centred, labelScaling };
+        writer.put(kept, { ...of, partitions, ...flags, written, files: own });
       },
     }),
     announce() {

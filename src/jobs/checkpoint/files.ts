@@ -33,6 +33,8 @@ export type StateCard = {
   readonly occurring?: boolean | undefined;
   /** True if linear models centred the columns that are far from 0. States of earlier versions did not. */
   readonly centred?: boolean | undefined;
+  /** True if the labels have their offset and scale. States of earlier versions have them as given. */
+  readonly labelScaling?: boolean | undefined;
   readonly identity: Identity;
   readonly written: string;
   /** The part files of a large state, which are in its parts folder. */

@@ -128,13 +128,14 @@ function completed({ job }: Identity, isHashed: (option: string) => boolean): Id
 /**
  * The options that had default values. A resumed training keeps these values, even if this release has other defaults.
  * States of 0.1.0 and of programs do not say which options were given. For them only `standardize` and boosting's
- * squared loss, a former default, are kept.
+ * former defaults, its λ and the squared loss, are kept.
  */
 export function defaultsIn({ job, given }: Identity): Readonly<Record<string, unknown>> {
   const options = Object.entries(job['options'] ?? {});
   const isOld = (name: string, value: unknown) =>
     name === 'standardize' ||
-    (job['model'] === 'boosting' && name === 'loss' && value === 'squared');
+    (job['model'] === 'boosting' &&
+      (name === 'lambda' || (name === 'loss' && value === 'squared')));
   return Object.fromEntries(
     options.filter(([name, value]) => (given ? !given.includes(name) : isOld(name, value))),
   );

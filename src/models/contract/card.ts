@@ -5,7 +5,7 @@ import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 
 /** Facts of the preprocessing that a reader of format 3 would ignore, and then predict wrongly. */
-const FORMAT_4_FACTS: readonly string[] = ['columnOffsets'];
+const FORMAT_4_FACTS: readonly string[] = ['labelOffset', 'columnOffsets'];
 
 type Facts = ModelCard['facts'];
 

@@ -21,6 +21,7 @@ import type { Unused } from './unused.ts';
 import { seeing } from './seen.ts';
 import { weighing, weightsOption, type SampleWeights } from './weighing.ts';
 import type { Judgement, Learnt, OfRun } from './learnt.ts';
+import { withLabelScaling } from './label-scaling.ts';
 
 type DataOf<Kind> = Extract<Dataset, { readonly kind: Kind }>;
 
@@ -199,7 +200,7 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
   const anew = startsAnew && {
     startsAnew: (given: ModelOptions) => startsAnew(valuesOf(table, given)),
   };
-  return {
+  const defined: Defined<DataOf<Kind>, O> = {
     ...model,
     ...(model.purpose === 'column' && { several: true }),
     table,
@@ -245,4 +246,5 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
     ...(unused && { unused: (given, data) => typed(unused(valuesOf(table, given), data)) }),
     ...(takesPairs && { takesPairs: (given) => takesPairs(valuesOf(table, given)) }),
   };
+  return input === 'samples' ? withLabelScaling(defined as never) : defined;
 }

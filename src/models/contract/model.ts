@@ -77,6 +77,8 @@ export type Keeping = {
   readonly hasAllColumns?: boolean | undefined;
   /** True if the state is of a linear solver that saw columns far from 0 as they are. */
   readonly isUncentred?: boolean | undefined;
+  /** True if the state is of a version without label scaling: it goes on without an offset, and with its defaults. */
+  readonly hasRawLabels?: boolean | undefined;
   /** Called when a run of the job begins. `resume`: state from which it continues. */
   begin(program: string): {
     readonly resume?: Kept | undefined;
@@ -311,7 +313,7 @@ export type Model<Data extends Dataset> = {
     session: Session,
     trained: TrainedModel,
     asked: { readonly one: number; readonly data: Data | undefined },
-  ): Explainer | undefined | Promise<Explainer>;
+  ): Explainer | undefined | Promise<Explainer | undefined>;
   /** For models of clusters: describes them. `data`: rows to count instead of the training rows. */
   clusters?(
     session: Session,

@@ -3,11 +3,7 @@ import { SystemError } from '../../base/errors.ts';
 import type { Samples } from '../../data/dataset.ts';
 import type { NumberLoss } from '../../judging/losses.ts';
 import type { Arena } from '../../memory/arena.ts';
-import { together } from '../../base/together.ts';
-import type { World } from '../../base/world.ts';
 import { truthOf } from './evaluate.ts';
-import type { Session } from './model.ts';
-import { joined } from '../../base/joined.ts';
 import { choice, number, text } from './options.ts';
 
 export const lossOptions = {
@@ -69,6 +65,9 @@ type Given = {
 /** Losses with a log link. Only these support an exposure, which enters as an offset. */
 const logarithmic: readonly string[] = ['poisson', 'gamma', 'tweedie'];
 
+/** True if the option `loss` names a loss with a log link. */
+export const hasLogLink = (loss: unknown): boolean => logarithmic.includes(loss as string);
+
 /** @throws ERR_CONFIG for an exposure that the loss cannot take into account */
 export function checkExposure({ loss, exposure }: Given): void {
   if (exposure === undefined || logarithmic.includes(loss)) return;
@@ -99,27 +98,4 @@ export function quantilesOf(
   const some = labels.filter((y: number, row: number) => row % step === 0 && !Number.isNaN(y));
   some.sort();
   return shares.map((share) => some[Math.floor(share * (some.length - 1))] ?? 0);
-}
-
-/** δ of Huber's loss: half the distance between the quartiles of the labels. */
-export const deltaFor = (low: number, high: number): number => (high - low) / 2 || 1;
-
-/** δ of Huber's loss for the labels of all hosts, the same on any number of hosts. Rows of weight 0 do not count. */
-export async function deltaOf(
-  { host, world }: { readonly host: Pick<Session['host'], 'arena'>; readonly world: World },
-  data: Samples,
-): Promise<number> {
-  const step = Math.ceil(data.rows / looksAt);
-  const { arena } = host;
-  const { weights } = data;
-  const counts = (row: number) => weights === undefined || arena.f64[weights.at / 8 + row]! > 0;
-  const own = Float32Array.from(truthOf(arena, data));
-  const some = own.filter((_, row) => (data.first + row) % step === 0 && counts(row));
-  const all = await together(world, 'labels', (talk) => talk.gather(new Uint8Array(some.buffer)));
-  const labels = joined(
-    all.map((bytes) => new Float32Array(bytes.slice().buffer)), // a copy is aligned
-    Float32Array,
-  );
-  const [low = 0, high = 0] = quantilesOf(labels, [0.25, 0.75]);
-  return deltaFor(low, high);
 }

@@ -38,6 +38,8 @@ export type NumberPredictions = {
   readonly loss?: NumberLoss;
   /** Prediction intervals, if the model was trained for them. */
   readonly ends?: Ends;
+  /** Number of leading digits that all values share, for labels far from 0. Printing adds them to the usual ones. */
+  readonly offsetDigits?: number;
   /** The numbers are dates, in days since 1970. */
   readonly dated?: true;
   /** Exposures of the rows, for models of rates. */

@@ -39,7 +39,9 @@ async function openRow({ session, model, trained }: Explained, data: Samples, nu
   const own = takeSamples(arena, data, [number - 1]);
   const found = await predictRows(session, model, trained, own, { probabilities: false });
   const row = { number, cells: rowAt(arena, sampleRows(session, own, 1), 0) };
-  if (found.kind === 'numbers') return { ...row, prediction: short(found.values[0]!), best: 0 };
+  if (found.kind === 'numbers') {
+    return { ...row, prediction: short(found.values[0]!, found.offsetDigits), best: 0 };
+  }
   if (found.kind !== 'classes') return { ...row, prediction: '', best: 0 };
   const best = found.best[0]!;
   return { ...row, prediction: found.classes[best] ?? '', best };

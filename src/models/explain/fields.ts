@@ -70,7 +70,7 @@ export function fieldsOf(
     });
 }
 
-export const short = (x: number) => String(Number(x.toPrecision(4)));
+export const short = (x: number, moreDigits = 0) => String(Number(x.toPrecision(4 + moreDigits)));
 
 /** Formats a column's value as the data file would write it. */
 export function valueText(feature: FeatureColumn | undefined, x: number): string {

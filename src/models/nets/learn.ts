@@ -135,7 +135,7 @@ async function factsFor(
   if (from === undefined) {
     const plain = { mean: 0, deviation: 1 };
     const isNumber = options.task === 'regression' && data.targets === undefined;
-    return { ...own, ...(isNumber ? await targetsOf(session, data) : plain) };
+    return { ...own, ...(isNumber ? await targetsOf(session, data, options.loss) : plain) };
   }
   const known = from.facts as NetFacts;
   const { mean, deviation } = known;
@@ -315,7 +315,7 @@ export async function learn(session: Session, request: Request, design: Design):
     throw new SystemError('ERR_CONFIG', `${rule}: leave it out`);
   }
   const judged = withJudges(session, request);
-  const several = data.targets && (await placeTargets(session, data));
+  const several = data.targets && (await placeTargets(session, data, request.options.loss));
   const asked = { ...request, ...judged, several, hosts: session.world.size };
   const usual: NetOptions = await withFactors(session, request, {
     ...programOptions(asked, facts, design),

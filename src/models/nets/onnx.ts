@@ -10,6 +10,7 @@ import type { Layer } from './network.ts';
 import { codeLayer, netIn, numbersOf, type NetFacts } from './stored.ts';
 import { tensor, writeFile } from '../onnx/file.ts';
 import { openGraph, type Graph } from '../onnx/graph.ts';
+import { describePrediction, writePrediction } from '../onnx/prediction.ts';
 
 export type NetTensor = { readonly shape: readonly number[]; readonly values: Float32Array };
 
@@ -76,11 +77,13 @@ function lookAt(graph: Graph, layer: Layer, image: string, tensors: readonly Net
 }
 
 /** Converts the output of the last layer to a prediction. */
-function finish({ node, constant }: Graph, facts: NetFacts, from: string): void {
+function finish(graph: Graph, facts: NetFacts, from: string): void {
+  const { node, constant } = graph;
   const { task, outputs, mean, deviation } = facts;
   if (task === 'regression') {
     const sized = node('Mul', [from, constant([deviation])]);
-    node('Add', [sized, constant([mean])], { to: 'prediction' });
+    const number = node('Add', [sized, constant([mean])]);
+    writePrediction(graph, facts, { from: number, to: 'prediction' });
   } else if (outputs > 1) node('Softmax', [from], { to: 'probabilities', how: { axis: 1 } });
   else {
     const second = node('Sigmoid', [from]);
@@ -128,7 +131,7 @@ export function writeOnnx(
   const { features, classes, columnNames, task, hidden } = facts;
   const output = {
     classification: tensor('probabilities', classes.length),
-    regression: tensor('prediction', 1),
+    regression: describePrediction(facts, 'prediction'),
     autoencoder: tensor('code', hidden[codeLayer(facts)] ?? 0),
   }[task];
   return writeFile(graph, {

@@ -11,6 +11,7 @@ import type { Samples } from '../../data/dataset.ts';
 import type { Session } from '../contract/model.ts';
 import { momentsOf } from '../moments.ts';
 import { arePixels } from './pixels.ts';
+import { estimateDeviation } from '../../data/label-scaling.ts';
 
 /** Smallest standard deviation as a share of the mean: below it, a column is constant in the precision of f32. */
 const constantShare = 1e-6;
@@ -74,8 +75,12 @@ export async function placeScaling(
   return { means, scales };
 }
 
-/** Mean and standard deviation of the numbers to predict. */
-export async function targetsOf(session: Session, { blocks, rows, weights }: Samples) {
+/** Mean and standard deviation of the numbers to predict; for Huber's loss, robust estimates of them. */
+export async function targetsOf(session: Session, data: Samples, loss: string) {
+  if (loss === 'huber' && session.keeping?.hasRawLabels !== true) {
+    return { mean: data.labelMedian ?? 0, deviation: estimateDeviation(data) };
+  }
+  const { blocks, rows, weights } = data;
   const { f32, f64 } = session.host.arena;
   const all = await together(session.world, 'targets', (talk) => {
     const own = [0, 0];

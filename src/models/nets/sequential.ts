@@ -11,6 +11,7 @@ import type { NamedTensor } from '../../data/tensors.ts';
 import type { Layer, Net } from './network.ts';
 import { turnWeights, type NetTensor } from './onnx.ts';
 import { netIn, numbersOf, type NetFacts } from './stored.ts';
+import { getLabelOffset } from '../contract/label-offset.ts';
 
 type Find = (name: string) => NetTensor;
 
@@ -84,7 +85,7 @@ function unscale(
 
 /** Changes the weights of the last layer so that it returns numbers in the units of the data. */
 function unscaleResults(
-  { task, mean, deviation }: NetFacts,
+  { task, mean, deviation, ...facts }: NetFacts,
   { weights, bias }: Tensors,
   find: Find,
 ): void {
@@ -92,7 +93,8 @@ function unscaleResults(
   const [means, scales] = [find('means').values, find('scales').values];
   bias.forEach((own, k) => {
     const spread = scales[k]! > 0 ? 1 / scales[k]! : 0;
-    const [factor, offset] = task === 'regression' ? [deviation, mean] : [spread, means[k]!];
+    const [factor, offset] =
+      task === 'regression' ? [deviation, mean + getLabelOffset(facts)] : [spread, means[k]!];
     bias[k] = factor * own + offset;
     for (let at = k; at < weights.length; at += bias.length) weights[at]! *= factor;
   });

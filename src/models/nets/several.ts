@@ -20,7 +20,11 @@ export const outputsOf = (targets: readonly Target[]): number =>
   targets.reduce((sum, target) => sum + sizeOf(target), 0);
 
 /** Writes the targets of each row on this host side by side. */
-export async function placeTargets(session: Session, data: Samples): Promise<SeveralTargets> {
+export async function placeTargets(
+  session: Session,
+  data: Samples,
+  loss: string,
+): Promise<SeveralTargets> {
   const { arena } = session.host;
   const { i32, f32 } = arena;
   const targets = data.targets ?? [];
@@ -28,7 +32,7 @@ export async function placeTargets(session: Session, data: Samples): Promise<Sev
   const scales = [];
   for (const target of targets) {
     const isNumber = target.labels === 'number';
-    const own = isNumber && (await targetsOf(session, withTarget(data, target)));
+    const own = isNumber && (await targetsOf(session, withTarget(data, target), loss));
     scales.push(own || { mean: 0, deviation: 1 });
   }
   const place = arena.allocate(rows * T * 4 + 16);

@@ -24,6 +24,8 @@ export type Graph = {
   doubles(values: readonly number[]): string;
   /** Converts a value to one of `types`; returns the name of the result. */
   cast(value: string, type: number): string;
+  /** Adds a float64 constant of one value; returns its name. */
+  double(value: number): string;
   /** Adds an int64 constant, for shapes; returns its name. */
   sizes(values: readonly number[]): string;
   /** Adds a node; returns the name of its output. */
@@ -72,6 +74,7 @@ export function openGraph(): Graph {
     },
     constant: (values, shape = [values.length]) =>
       put(types.single, Float32Array.from(values).buffer, shape),
+    double: (value) => put(types.double, Float64Array.of(value).buffer, [1]),
     sizes: (values) => put(types.long, BigInt64Array.from(values, BigInt).buffer, [values.length]),
     doubles: (values) => put(types.double, Float64Array.from(values).buffer, [values.length]),
     cast: (value, type) => node('Cast', [value], { how: { to: type } }),

@@ -15,6 +15,7 @@ import { tensor, writeFile } from './file.ts';
 import { openGraph, type Graph } from './graph.ts';
 import { sumTrees } from './trees.ts';
 import type { OperatingPoint } from '../../judging/wanted.ts';
+import { describePrediction, writePrediction } from './prediction.ts';
 
 type Find = Pick<Tensors, 'floats' | 'integers'>;
 
@@ -158,8 +159,8 @@ function finish(
   const { classes } = facts;
   if (classes.length === 0) {
     const to = free('prediction', names);
-    node('Identity', [scored.scores], { to });
-    return [tensor(to, 1)];
+    writePrediction(graph, facts, { from: scored.scores, to });
+    return [describePrediction(facts, to)];
   }
   const [to, shares] = [free('label', names), free('probabilities', names)];
   const label = tensor(to, undefined, 'text');

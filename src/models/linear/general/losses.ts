@@ -2,8 +2,7 @@
 // assembly/logistic/losses.ts, and for evaluations in src/judging/losses.ts.
 import type { Samples } from '../../../data/dataset.ts';
 import type { NumberLoss } from '../../../judging/losses.ts';
-import type { Session } from '../../contract/model.ts';
-import { deltaOf, lossOptions } from '../../contract/number-loss.ts';
+import { lossOptions } from '../../contract/number-loss.ts';
 import { choice, type ValuesOf } from '../../contract/options.ts';
 import { losses, type Loss } from '../logistic/losses.ts';
 
@@ -22,13 +21,16 @@ export const unusedOfLoss = ({ loss }: Pick<Values, 'loss'>) => ({
   delta: loss !== 'huber' && 'without --loss huber',
 });
 
-export async function lossOf(
-  session: Session,
-  { data, options }: { readonly data: Samples; readonly options: Values },
-): Promise<NumberLoss> {
+export function lossOf({
+  data,
+  options,
+}: {
+  readonly data: Samples;
+  readonly options: Values;
+}): NumberLoss {
   const { loss: kind, power, delta } = options;
   if (kind === 'tweedie') return { kind, power };
-  if (kind === 'huber') return { kind, delta: delta ?? (await deltaOf(session, data)) };
+  if (kind === 'huber') return { kind, delta: delta ?? data.labelScale! };
   return { kind: kind === 'gamma' ? 'gamma' : 'poisson' };
 }
 

@@ -19,9 +19,11 @@ import type { elasticNetOptions } from '../lasso/options.ts';
 import { solveLosses } from '../logistic/solve.ts';
 import { usualRatio } from '../lasso/options.ts';
 import { codeOf, lossOf } from './losses.ts';
-import { pathBeginsAnew } from '../shared/lambdas.ts';
+import { balancePenalties, pathBeginsAnew } from '../shared/lambdas.ts';
 import { firstLine, withNumber } from '../shared/numbers.ts';
 import { standardizing } from '../shared/standardize.ts';
+import { estimateDeviation } from '../../../data/label-scaling.ts';
+import { computeOrdinaryShare } from '../shared/outlier-tolerance.ts';
 
 type Values = ValuesOf<typeof elasticNetOptions>;
 type Request = TrainRequest<Samples, Values>;
@@ -42,13 +44,18 @@ function checkOptions({ loss, folds, updates, lambda, l1Ratio, path }: Values): 
 
 async function solve(session: Session, request: Request, loss: NumberLoss): Promise<Learnt> {
   const { data, options, from, tolerance = defaultTolerance, passes = passesMax } = request;
-  const { l1Ratio: alpha, lambdaRatio = usualRatio, intercept } = options;
+  const { l1Ratio, lambdaRatio = usualRatio, intercept } = options;
+  // With a log link, the coefficients do not grow with the labels.
+  const isBalanced =
+    loss.kind === 'huber' && options.lambda === undefined && session.keeping?.hasRawLabels !== true;
+  const alpha = isBalanced ? balancePenalties(l1Ratio, estimateDeviation(data)) : l1Ratio;
+  const gapScale = loss.kind === 'huber' ? await computeOrdinaryShare(session, data) : 1;
   const solved = await solveLosses(session, request, {
     ...options,
     loss: codeOf(loss),
     alpha,
     lambdaRatio,
-    tolerance,
+    tolerance: tolerance * gapScale,
     passes,
     ...(from && { from: firstLine(session, from) }),
   });
@@ -56,6 +63,8 @@ async function solve(session: Session, request: Request, loss: NumberLoss): Prom
   const chosen = values.at(-1)!;
   return {
     ...found,
+    tolerance,
+    ...(gapScale < 1 && { gapScale }),
     facts: { intercept, lambda: chosen.lambda, alpha, nonzeros, path: values, loss },
     tensors: { weights: at, intercept: at + data.columns * 4 },
     metrics: { lambda: chosen.lambda, nonzeros },
@@ -69,7 +78,7 @@ export async function trainGeneral(session: Session, request: Request): Promise<
   checkOptions(options);
   checkTargets(session.host.arena, data, options.loss);
   if (from !== undefined && options.path > 0) session.warn(pathBeginsAnew);
-  const loss = await lossOf(session, request);
+  const loss = lossOf(request);
   const train = standardizing(
     (own, asked: Request) => solve(own, asked, loss),
     () => 1,

@@ -33,7 +33,7 @@ import {
   withFolds,
   type LassoValues,
 } from './options.ts';
-import { pathBeginsAnew } from '../shared/lambdas.ts';
+import { balancePenalties, pathBeginsAnew } from '../shared/lambdas.ts';
 import { weightsInMemory } from '../../contract/weighing.ts';
 import { bufferBytes, type Sketched } from '../../contract/needs.ts';
 import { filedBytes, writtenBytes } from './filed.ts';
@@ -180,16 +180,13 @@ async function solveJointly(
   };
 }
 
-/**
- * Adjusts α to the scale of the labels. λ and β both grow with that scale. The gradients of the loss and of the L1
- * penalty then grow linearly, but the L2 gradient λβ grows quadratically and would shrink a model of prices to near 0.
- */
+/** α for the unit of the labels. The squared loss takes their plain standard deviation. */
 async function balanced(session: Session, data: Samples, { alpha, lambda }: LassoOptions) {
   if (alpha === 1 || lambda !== undefined) return alpha;
   // Six digits, because the last digits depend on the number of hosts: each host rounds its own sums.
   const spread =
     Number((await spreadOfLabels(session, data, { intercept: true })).toPrecision(6)) || 1;
-  return alpha / (alpha + (1 - alpha) / spread);
+  return balancePenalties(alpha, spread);
 }
 
 /** λ is reduced if RMSE / (standard deviation of the labels) is at most this. The default λ suits a ratio near 1. */

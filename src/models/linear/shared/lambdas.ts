@@ -38,3 +38,10 @@ export function lambdasOf(asked: Lambdas, most: number, length = asked.path): Fl
   const last = Math.max(1, path - 1);
   return Float64Array.from({ length }, (_, i) => most * pathRatio ** (i / last));
 }
+
+/**
+ * Adjusts α to the standard deviation of the labels. λ and β both grow with it. The gradients of the loss and of the L1
+ * penalty then grow linearly, but the L2 gradient λβ grows quadratically and would shrink a model of prices to near 0.
+ */
+export const balancePenalties = (alpha: number, deviation: number): number =>
+  alpha / (alpha + (1 - alpha) / deviation);

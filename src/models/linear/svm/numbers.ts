@@ -25,10 +25,12 @@ import { svrOptions } from './options.ts';
 import { defaultPasses, defaultTolerance, marginNeeds, solveMargin } from './solve.ts';
 import { lockStepOnly } from '../../contract/unused.ts';
 import { weightOf, weightsInMemory } from '../../contract/weighing.ts';
+import { estimateDeviation } from '../../../data/label-scaling.ts';
+import { computeOrdinaryShare } from '../shared/outlier-tolerance.ts';
 
 type Request = TrainRequest<Samples, ValuesOf<typeof svrOptions>>;
 
-/** Default ε of the hinge loss as a share of the labels' deviation. */
+/** Default ε of the hinge loss as a share of the labels' robust deviation. */
 const epsilonShare = 0.1;
 
 /** By default errors are squared, which predicts the mean. With a given ε, errors up to ε cost nothing. */
@@ -42,7 +44,10 @@ async function scaleOf(session: Session, { data, options }: Request) {
     return { lambda: lambda ?? 1 / weightOf(data), epsilon: epsilon ?? 0 };
   }
   if (lambda !== undefined && epsilon !== undefined) return { lambda, epsilon };
-  const spread = (await spreadOfLabels(session, data, { intercept: true })) || 1;
+  const spread =
+    session.keeping?.hasRawLabels === true
+      ? (await spreadOfLabels(session, data, { intercept: true })) || 1
+      : estimateDeviation(data);
   return {
     lambda: lambda ?? 1 / (weightOf(data) * spread),
     epsilon: epsilon ?? epsilonShare * spread,
@@ -52,21 +57,27 @@ async function scaleOf(session: Session, { data, options }: Request) {
 async function solve(session: Session, request: Request): Promise<Learnt> {
   const { data, options, from } = request;
   const { lambda, epsilon } = await scaleOf(session, request);
-  const { found, out } = await solveMargin(session, request, {
-    ...({ task: 'numbers', squared: isSquared(options) } as const),
-    lambda,
-    epsilon,
-    intercept: options.intercept,
-    classWeights: [1, 1],
-    ...(from && { from: firstLine(session, from) }),
-  });
+  const { tolerance = defaultTolerance } = request;
+  const gapScale = isSquared(options) ? 1 : await computeOrdinaryShare(session, data);
+  const { found, out } = await solveMargin(
+    session,
+    { ...request, tolerance: tolerance * gapScale },
+    {
+      ...({ task: 'numbers', squared: isSquared(options) } as const),
+      lambda,
+      epsilon,
+      intercept: options.intercept,
+      classWeights: [1, 1],
+      ...(from && { from: firstLine(session, from) }),
+    },
+  );
   const tensors = { weights: out, intercept: out + data.columns * 4 };
   const intercept = session.host.arena.f32[tensors.intercept / 4]!;
   // Compute the RMSE here: with --standardize, the weights match the scaled `data` only until they are converted back.
   const { rmse = 0 } = await evaluateLine(session, { weights: out, intercept }, data);
   const metrics = { trainRmse: rmse };
   const facts = { intercept: options.intercept, lambda, epsilon, path: [] };
-  return { ...found, facts, tensors, metrics };
+  return { ...found, tolerance, ...(gapScale < 1 && { gapScale }), facts, tensors, metrics };
 }
 
 const standardized = withNumber(standardizing(solve, () => 1));

@@ -58,8 +58,7 @@ export const svrOptions = {
   lambda: number('penalty on the weights: larger values give a simpler model', {
     above: 0,
     max: lambdaMax,
-    defaultText:
-      '1 / rows; with the hinge loss also divided by the standard deviation of the labels',
+    defaultText: '1 / rows; with the hinge loss also divided by the robust deviation of the labels',
   }),
   loss: byData(
     choice('hinge: max(0, |y − z| − ε); squared: its square', ['hinge', 'squared']),
@@ -68,7 +67,7 @@ export const svrOptions = {
   epsilon: number('errors up to this size cost nothing', {
     min: 0,
     max: 1e30,
-    defaultText: '0; with --loss hinge a tenth of the deviation of the labels',
+    defaultText: '0; with --loss hinge a tenth of the robust deviation of the labels',
   }),
   intercept,
   ...standardizeOption,

@@ -7,7 +7,6 @@ import { truthOf } from '../../contract/evaluate.ts';
 import {
   checkExposure,
   checkTargets,
-  deltaFor,
   quantilesOf,
   type lossOptions,
 } from '../../contract/number-loss.ts';
@@ -38,7 +37,7 @@ export type Loss = {
   readonly usual?: readonly [least: number, most: number];
   /** Mean curvature per row (squared error has 1). Set only if this loss automatically replaces squared error. */
   readonly curvature?: number;
-  /** Size of a typical row's loss, if it depends on the unit of the labels. */
+  /** Size of a typical row's gain, if it depends on the unit of the labels. */
   readonly unit?: number;
 };
 
@@ -86,11 +85,6 @@ export function checkLoss(given: Given): void {
   }
   if (monotone === undefined) return;
   refuse(`${option} and --monotone exclude each other: leave one out`);
-}
-
-function huberOf(labels: Int32Array | Float32Array, delta: number | undefined): Loss {
-  const [low = 0, start = 0, high = 0] = quantilesOf(labels, [0.25, 0.5, 0.75]);
-  return { kind: 'huber', shape: delta ?? deltaFor(low, high), start };
 }
 
 /** Kurtosis threshold for heavy tails (an exponential distribution has 9). Above it, a few labels dominate the loss. */
@@ -141,7 +135,7 @@ export function lossOf(arena: Arena, data: Samples, given: Given, weights: numbe
     case 'quantile':
       return quantileLoss(weighingLabels(arena, data, weights), quantile);
     case 'huber':
-      return huberOf(weighingLabels(arena, data, weights), delta);
+      return { kind: 'huber', shape: delta ?? data.labelScale!, start: data.labelMedian! };
     case 'poisson':
       return { kind: 'tweedie', shape: 1 };
     case 'gamma':
@@ -150,6 +144,22 @@ export function lossOf(arena: Arena, data: Samples, given: Given, weights: numbe
       return { kind: 'tweedie', shape: power };
   }
 }
+
+/** Adds the loss's `unit`, for labels of the given scale. */
+export function withUnit(loss: Loss, { labelScale = 1 }: Samples): Loss {
+  const { kind, shape, curvature } = loss;
+  if (kind === 'squared') return { ...loss, unit: labelScale ** 2 };
+  if (kind === 'huber') return { ...loss, unit: Math.min(shape, labelScale) ** 2 };
+  const hasUnit = kind === 'tweedie' && shape < 2;
+  return hasUnit ? { ...loss, unit: curvature ?? labelScale ** (2 - shape) } : loss;
+}
+
+/**
+ * The curvature of a typical row, which the defaults of `minLeaf` and λ are multiples of. It is 1 if the options
+ * themselves count rows: see `curvature`.
+ */
+export const getRowCurvature = ({ kind, curvature, unit = 1 }: Loss): number =>
+  kind === 'tweedie' && curvature === undefined ? unit : 1;
 
 /** The conversion of scores to predictions. */
 export function linkOf({ kind }: Loss): TreesFacts['link'] {

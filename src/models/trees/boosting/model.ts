@@ -50,7 +50,16 @@ import { treesState, treeTensors, type TreesFacts } from '../stored.ts';
 import { firstTrees, openTable, treeWeights } from '../table.ts';
 import { boostGrow } from './program.ts';
 import { growEnds } from './ends.ts';
-import { checkLoss, linkOf, lossFact, lossNamed, lossOf, type Loss } from './loss.ts';
+import {
+  checkLoss,
+  getRowCurvature,
+  linkOf,
+  lossFact,
+  lossNamed,
+  lossOf,
+  withUnit,
+  type Loss,
+} from './loss.ts';
 import { type BoostOptions, boostStepNs } from './team.ts';
 import { unauditedLockStep } from '../../contract/unused.ts';
 
@@ -126,10 +135,14 @@ const options = {
     {
       above: 0,
       max: 1e9,
-      defaultText: `${leastWeight.usual}; for ${leastWeight.classes} or more classes ${leastWeight.ofMany}`,
+      defaultText: `${leastWeight.usual}; for ${leastWeight.classes} or more classes ${leastWeight.ofMany}; with --loss poisson or tweedie that of a typical row`,
     },
   ),
-  lambda: number('L2 penalty on leaf values', { default: 1, min: 0, max: 1e9 }),
+  lambda: number('L2 penalty on leaf values', {
+    min: 0,
+    max: 1e9,
+    defaultText: '1; with --loss poisson or tweedie the second derivative of a typical row',
+  }),
   sample: number('share of the rows that each round samples', { default: 1, above: 0, max: 1 }),
   columnSample: number('share of the columns that each tree samples', {
     above: 0,
@@ -227,14 +240,15 @@ const meanOf = (values: Float32Array, weights: Float64Array | undefined) =>
 
 /** The loss to minimize. @throws ERR_CONFIG if `from`, the model of a warm start, has a different loss */
 function lossFor(
-  { host: { arena } }: Session,
+  { host: { arena }, keeping }: Session,
   data: Samples,
   asked: { readonly given: Options; readonly weights: number; readonly from?: TreesFacts },
 ): Loss {
   const { given, weights, from } = asked;
   // A loss that the user named for the earlier model is not inherited: it must be named again.
   const before = from?.loss ? 'sum' : from?.link;
-  const loss = lossOf(arena, data, { ...given, link: before }, weights);
+  const plain = lossOf(arena, data, { ...given, link: before }, weights);
+  const loss = keeping?.hasRawLabels === true ? plain : withUnit(plain, data);
   const link = linkOf(loss);
   if (from === undefined || (link === 'quantile' && from.link === 'quantile')) return loss;
   const nameOf = (facts: Pick<TreesFacts, 'loss' | 'link'>) =>
@@ -350,7 +364,7 @@ async function prepare(session: Session, request: TrainRequest<Samples, ValuesOf
   checkLoss(given);
   checkInterval(given);
   if (given.task === 'classification') requireClasses('boosting', request.data);
-  const { task, leaves, lambda, sample, patience } = given;
+  const { task, leaves, sample, patience } = given;
   const { group = 'qid', top } = given;
   const isRanking = task === 'ranking';
   const { data: all, ...held } = joinValidation(session.host.arena, request.data, {
@@ -394,8 +408,11 @@ async function prepare(session: Session, request: TrainRequest<Samples, ValuesOf
     groups,
     width,
     ...shape,
-    lambda,
-    minLeaf: given.minLeaf === undefined ? usualLeaf : given.minLeaf / (data.weights?.unit ?? 1),
+    lambda: given.lambda ?? getRowCurvature(loss),
+    minLeaf:
+      given.minLeaf === undefined
+        ? usualLeaf * getRowCurvature(loss)
+        : given.minLeaf / (data.weights?.unit ?? 1),
     sample,
     patience,
     turns: Math.min(given.trees ?? rounds[finds ? 'found' : 'usual'], passes),

@@ -147,16 +147,21 @@ function* scalesFor(ctx: Ctx, state: State): Steps<Turn['scales']> {
 
 /** The ratio Var(gradient) / curvature of a row, assuming that the model's predictions are correct. */
 function noiseOf({ options }: Ctx, { loss, weight }: State): number {
-  switch (options.loss.kind) {
+  const { kind, shape, unit } = options.loss;
+  const deviance = (2 * loss) / Math.max(weight, 1e-30);
+  switch (kind) {
     case 'squared':
+      return deviance;
     case 'huber':
-      return (2 * loss) / Math.max(weight, 1e-30);
+      // No gradient exceeds δ, however wild its label.
+      return unit === undefined ? deviance : Math.min(deviance, shape ** 2);
+    case 'tweedie':
+      return unit === undefined ? 1 : deviance;
     case 'softmax':
       return 0.5;
     case 'quantile':
-      return options.loss.shape * (1 - options.loss.shape);
+      return shape * (1 - shape);
     case 'logistic':
-    case 'tweedie':
     case 'rank':
       return 1;
   }

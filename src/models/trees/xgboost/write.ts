@@ -2,12 +2,13 @@
 // numbers in another order.
 import { SystemError } from '../../../base/errors.ts';
 import type { Schema } from '../../../data/table/schema.ts';
-import type { TreeValues } from '../one-row.ts';
+import { floatsIn, type TreeValues } from '../one-row.ts';
 import { categoriesIn, treesIn, type Nodes } from '../nodes.ts';
 import type { TreesFacts } from '../stored.ts';
 import { neighbour } from '../foreign.ts';
 import type { JsonModel, JsonTree } from './json.ts';
 import { f32Max } from '../../../base/floats.ts';
+import { getLabelOffset } from '../../contract/label-offset.ts';
 
 type Facts = TreesFacts & {
   readonly task?: string;
@@ -91,6 +92,17 @@ function writeTree(
   };
 }
 
+/**
+ * A tree of one leaf, for the label offset. XGBoost adds the trees to `base_score` in f32, so an offset there would
+ * round away every leaf. As the last tree it costs a single rounding.
+ */
+function writeConstantTree(value: number, place: Readonly<Record<'id' | 'features', number>>) {
+  const nodes = Int32Array.of(-1, 0, 0, 0);
+  floatsIn(nodes)[1] = value;
+  const [leaf] = treesIn({ nodes, starts: Int32Array.of(0, 0, 1, 0), words: new Int32Array(0) }, 1);
+  return writeTree(leaf!, Float32Array.of(0, 1), { ...place, share: 1 });
+}
+
 type Objective = { readonly name: string } & Readonly<Record<string, unknown>>;
 
 const plain = { reg_loss_param: { scale_pos_weight: '1' } };
@@ -146,6 +158,12 @@ export function writeXgboost(facts: Facts, values: Values): string {
   const isCode = new Set(schema?.features.flatMap(({ kind, to }) => (kind === 'code' ? [to] : [])));
   const types = columnNames.map((_, column) => (isCode.has(column) ? 'c' : 'float'));
   const [objective, first] = objectiveOf(facts);
+  const written = treesIn(values, trees).map((tree, id) => {
+    const notes = values.notes.subarray(2 * values.starts[2 * id]!);
+    return writeTree(tree, notes, { id, features, share });
+  });
+  const labelOffset = getLabelOffset(facts);
+  if (labelOffset !== 0) written.push(writeConstantTree(labelOffset, { id: trees, features }));
   return textOf({
     learner: {
       attributes: {},
@@ -155,14 +173,11 @@ export function writeXgboost(facts: Facts, values: Values): string {
         model: {
           gbtree_model_param: {
             num_parallel_tree: '1',
-            num_trees: String(trees),
+            num_trees: String(written.length),
             size_leaf_vector: '0',
           },
-          tree_info: Array.from({ length: trees }, (_, tree) => tree % outputs),
-          trees: treesIn(values, trees).map((tree, id) => {
-            const notes = values.notes.subarray(2 * values.starts[2 * id]!);
-            return writeTree(tree, notes, { id, features, share });
-          }),
+          tree_info: written.map((_, tree) => tree % outputs),
+          trees: written,
         },
         name: 'gbtree',
       },
