@@ -15,6 +15,7 @@ export const program = defineSamples({
   options: { lambda: { default: 1e-3, help: 'weight of the penalty' } },
   passes: 4,
   batch: 200,
+  shuffle: true,
   tables: ({ data }) => [{ name: 'w', rows: 1, columns: data.columns }],
   start({ data }) {
     if (data.storage !== 'csr') throw new Error('the kernel is for sparse data');

@@ -108,6 +108,8 @@ export const limits = {
   wireBytesMax: 4 * MiB,
   /** Batch size for saving a model: this many bytes of rows are gathered from all hosts at a time. */
   savedBytes: 4 * MiB,
+  /** Rows are shuffled across hosts in rounds of about this many bytes, over all hosts together. */
+  shuffleRoundBytes: 8 * MiB,
   /** Maximum columns of a table with a reducer. A reducer needs whole rows, so a row must fit into one payload. */
   reducedColumnsMax: 65_536,
   /**

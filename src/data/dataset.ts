@@ -205,6 +205,8 @@ export type Samples = LabelScaling & {
    * (spill/places.ts). rows/blocks.ts reads the rows.
    */
   readonly spill?: SampleFile;
+  /** Set if the rows are shuffled: the seed of their permutation (shuffle/permutation.ts). */
+  readonly shuffleSeed?: number;
   /** Files that a program reads itself: there are no blocks then. */
   readonly files?: readonly string[];
   /** The rows of `files`, by partition. Set if the program lets the runtime distribute them. */

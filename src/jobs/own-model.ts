@@ -11,6 +11,7 @@ import { specsOf, type ModelOptions } from '../models/contract/options.ts';
 import { keepingOf } from '../models/contract/keeping.ts';
 import { isSpread } from '../models/contract/windows.ts';
 import { declaredBy } from '../models/own/declared.ts';
+import { addShuffling } from '../models/contract/shuffling.ts';
 import { isOwn, unnamed } from '../models/own/define.ts';
 import { readOptions, tableOf } from '../models/own/options.ts';
 import { tablesOf } from '../models/own/scorer.ts';
@@ -175,7 +176,7 @@ function hasCachedTable(own: Own, data: Dataset, given: ModelOptions): boolean {
 export function programModel({ remarks, input, ...own }: Opened): Model<Dataset> {
   const { program } = own;
   const { labels, options, passes } = declaredBy(program);
-  return {
+  return addShuffling({
     name: nameOf(own),
     summary: `a program of your own, for ${input === 'corpus' ? 'documents' : input}`,
     input,
@@ -183,6 +184,7 @@ export function programModel({ remarks, input, ...own }: Opened): Model<Dataset>
     whole: program.spread !== true || input === 'ratings',
     spreads: (data, given) => hasCachedTable(own, data, given),
     readsFiles: isOwn(program) && program.model.loads,
+    ...(isOwn(program) && program.model.shuffle === true && { shuffles: () => true }),
     options: specsOf(tableOf(options ?? {})),
     defaultPasses: passes ?? 1,
     noProbabilities: 'its program says which class, and no probabilities',
@@ -193,5 +195,5 @@ export function programModel({ remarks, input, ...own }: Opened): Model<Dataset>
     },
     evaluate: (session, trained, data) => evaluate(session, own, { trained, data }),
     predict: (session, trained, data) => predict(session, own, { trained, data }),
-  };
+  });
 }

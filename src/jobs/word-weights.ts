@@ -5,6 +5,7 @@ import type { World } from '../base/world.ts';
 import { countText } from '../judging/words.ts';
 import { decisiveOf, worthOf } from '../judging/worth.ts';
 import { weightOf } from '../models/contract/weighing.ts';
+import { pickSampleRows } from '../models/row-sample.ts';
 import { takeSamples } from '../models/subset.ts';
 import type { JobHost } from '../supervisor/host.ts';
 import { measureTraining } from './held-back.ts';
@@ -62,7 +63,7 @@ export async function withWeighedWords(
   if (!isOpen(loading, data)) return { job, read };
   const { arena } = host;
   const count = Math.min(data.rows, triedMax);
-  const rows = Int32Array.from({ length: count }, (_, i) => Math.floor((i * data.rows) / count));
+  const rows = pickSampleRows(arena, data, count);
   const how = { asked: false, ...(count < limits.crossedRows ? { folds: 3 } : { share: 0.2 }) };
   const judge = async (by: TrainJob, all: Samples) => {
     const mark = arena.mark();

@@ -42,7 +42,7 @@ export const leasedBytes = (data: Samples, count: number): number =>
   spare * Math.min(count * readBytes, data.rows * rowBytes(data));
 
 /** Returns a binary search for the blocks that cover a range: there may be many blocks, and many leases. */
-function openIndex({ blocks, first }: Samples) {
+export function openIndex({ blocks, first }: Samples) {
   const starts = new Float64Array(blocks.length);
   let row = first;
   blocks.forEach(({ rows }, i) => {

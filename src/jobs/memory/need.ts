@@ -75,7 +75,7 @@ export function needOf(
   const merging = sketch.kind === 'ratings' ? pairsBytes(sketch.count) : 0;
   return {
     numbers,
-    written: ((writes?.(inFile, options) ?? 0) * threads) / workers,
+    written: ((writes?.(inFile, options, parallelism.hosts) ?? 0) * threads) / workers,
     inMemory: numbers + others + Math.max(merging, needs?.({ data, ...parallelism }, options) ?? 0),
     onDisk: others + (needs?.({ data: inFile, ...parallelism }, options) ?? 0),
   };

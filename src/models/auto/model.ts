@@ -37,6 +37,7 @@ import {
   valuesOf,
   type Metrics,
 } from '../contract/options.ts';
+import { pickSampleRows } from '../row-sample.ts';
 import { rowFacts, takeSamples } from '../subset.ts';
 import { candidatesFor, nameOf, optionsFor, type Candidate } from './candidates.ts';
 import { inOrder, secondsFor } from './trials.ts';
@@ -226,7 +227,7 @@ function rowsInTime(
     Math.min(data.rows, sampleRows / 10),
     Math.floor((data.rows * room) / seconds),
   );
-  const rows = Int32Array.from({ length: count }, (_, i) => Math.floor((i * data.rows) / count));
+  const rows = pickSampleRows(session.host.arena, data, count);
   say(`auto had time to train the best model on ${count} of ${data.rows} rows: raise --budget`);
   return takeSamples(session.host.arena, data, rows);
 }

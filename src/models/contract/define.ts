@@ -18,6 +18,7 @@ import { tensorsOf } from './stored.ts';
 import type { Stored } from './stored-rules.ts';
 import type { Sketched } from './needs.ts';
 import type { Unused } from './unused.ts';
+import { addShuffling } from './shuffling.ts';
 import { seeing } from './seen.ts';
 import { weighing, weightsOption, type SampleWeights } from './weighing.ts';
 import type { Judgement, Learnt, OfRun } from './learnt.ts';
@@ -246,5 +247,5 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
     ...(unused && { unused: (given, data) => typed(unused(valuesOf(table, given), data)) }),
     ...(takesPairs && { takesPairs: (given) => takesPairs(valuesOf(table, given)) }),
   };
-  return input === 'samples' ? withLabelScaling(defined as never) : defined;
+  return input === 'samples' ? withLabelScaling(addShuffling(defined) as never) : defined;
 }

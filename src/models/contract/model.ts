@@ -219,6 +219,13 @@ export type Codes<Data> = {
   restore(session: Session, trained: TrainedModel, codes: Data): Promise<CodePredictions>;
 };
 
+/** How a training is divided. `partitions`: the number that the user gave. Memory estimates know only `hosts`. */
+export type Execution = {
+  readonly hosts: number;
+  readonly partitions?: number | undefined;
+  readonly policy?: Policy;
+};
+
 export type Model<Data extends Dataset> = {
   readonly name: string;
   /** The text in `perpetuum models`: what the model is for, and the usual name of its method. */
@@ -263,6 +270,8 @@ export type Model<Data extends Dataset> = {
    * rank 0 trains alone if it has the memory (src/jobs/cut.ts).
    */
   cutBy?(data: Data, options: ModelOptions, hosts: number): number | undefined;
+  /** True if the solver needs shuffled rows, because it depends on their order (shuffling.ts). Options may be absent. */
+  shuffles?(options: ModelOptions, execution: Execution): boolean;
   /** True if words may be weighted by rarity. A trial decides whether to weight them (src/jobs/word-weights.ts). */
   readonly weighsWords?: boolean;
   /** For models that can train on data spilled to disk (`spill`): the reason why these options forbid it, if any. */
@@ -270,7 +279,7 @@ export type Model<Data extends Dataset> = {
   /** Bytes that a training allocates besides its data, computed from the data's sizes. */
   needs?(sketched: Sketched<Data>, options: ModelOptions): number;
   /** Bytes that a training adds to the file that holds its rows. */
-  writes?(data: Data, options: ModelOptions): number;
+  writes?(data: Data, options: ModelOptions, hosts?: number): number;
   /** Options that have no effect with these options and this data. Maps command-line names to reasons. */
   unused?(options: ModelOptions, data: Data): Unused<string>;
   /** The reason why training with these options cannot continue from a trained model. */

@@ -14,6 +14,7 @@ import { placed } from '../contract/row-columns.ts';
 import { bufferOf, cellsOf, entriesOf, runHere, sumsBytes } from '../contract/run.ts';
 import type { Arena } from '../../memory/arena.ts';
 import { columnScales, measuredColumns, spreadOf } from '../moments.ts';
+import { pickSampleRows } from '../row-sample.ts';
 import { takeSamples } from '../subset.ts';
 import { neighboursPlace, type Scaling } from '../points.ts';
 import { neighboursEntries } from './listed.ts';
@@ -259,7 +260,7 @@ export async function judge(
 ): Promise<readonly Metrics[]> {
   const { arena } = session.host;
   const count = Math.min(data.rows, judgesMax);
-  const rows = Int32Array.from({ length: count }, (_, i) => Math.floor((i * data.rows) / count));
+  const rows = pickSampleRows(arena, data, count);
   const own = arena.allocate(count * 4);
   arena.i32.set(
     rows.map((row) => before + row),
@@ -278,7 +279,7 @@ async function judgeSome(
 ): Promise<readonly Metrics[]> {
   const { arena } = session.host;
   const count = Math.min(all.rows, sampledMax);
-  const rows = Int32Array.from({ length: count }, (_, i) => Math.floor((i * all.rows) / count));
+  const rows = pickSampleRows(arena, all, count);
   const data = count < all.rows ? takeSamples(arena, all, rows) : all;
   return judge(session, data, await place(session, data, own), { choices, votes });
 }

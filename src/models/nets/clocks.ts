@@ -1,11 +1,11 @@
 // The work of a crew member in each clock of a pass (see program.ts), except the weight updates, which are in step.ts.
 import { rangeOf } from '../../base/ranges.ts';
 import type { Samples } from '../../data/dataset.ts';
-import { heldLimit } from '../contract/held-out.ts';
 import { pushPrng } from '../../base/push-prng.ts';
 import { openRows, weightsAt } from '../rows.ts';
 import { partitionsHere, weightsOf } from './crew.ts';
 import { give } from './exchange.ts';
+import { holdOut } from './hold-out.ts';
 import { lossOf } from './loss.ts';
 import { moveImages } from './motion.ts';
 import { tableBytes, tableRows } from './network.ts';
@@ -47,13 +47,12 @@ function order(working: Working, pass: number): void {
   if (ordered < 0) {
     const { rows } = crew;
     const found = openRows(ctx, ctx.data as Samples, rows);
-    const all = [found.count, rows.first, ctx.seed | 0, heldLimit(ctx.options)] as const;
-    ctx.arena.i32[working.training] = ctx.kernels.net_hold_out(...all, found.at, at);
+    ctx.arena.i32[working.training] = holdOut(working, found.at, at);
     if (costs > 0) {
       // The directory has been copied, so its memory is reused for the row weights, which are split like the rows.
       const weights = weightsAt(ctx.data as Samples, rows.first);
       ctx.kernels.weights_narrow(found.count, 1, 8, weights, 16, found.at + 12);
-      ctx.kernels.net_hold_out(...all, found.at, costs);
+      holdOut(working, found.at, costs);
     }
   }
   const training = ctx.arena.i32[working.training]!;

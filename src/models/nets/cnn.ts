@@ -10,6 +10,7 @@ import type { Learnt } from '../contract/learnt.ts';
 import { labelsFor, taskOf } from '../contract/labels.ts';
 import type { Session, TrainRequest } from '../contract/model.ts';
 import type { ValuesOf } from '../contract/options.ts';
+import { hasSeveralCrews } from './crew.ts';
 import { itemsOf } from './description.ts';
 import { lineOf } from './given-layers.ts';
 import { learn, netBytes, type Design } from './learn.ts';
@@ -67,6 +68,7 @@ export const cnn = defineModel({
   options: cnnOptions,
   unused: unusedOf,
   mustNotSpill,
+  shuffles: (_, execution) => hasSeveralCrews(execution),
   needs(sketched, given) {
     const { data } = sketched;
     const options = { ...given, task: likelyTask(data, given) };

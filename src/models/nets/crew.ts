@@ -6,7 +6,7 @@ import { rangeOf, type Range } from '../../base/ranges.ts';
 import { workersForShortSteps } from '../../base/threads.ts';
 import type { Samples } from '../../data/dataset.ts';
 import type { Setup } from '../../program/program.ts';
-import type { Session } from '../contract/model.ts';
+import type { Execution, Session } from '../contract/model.ts';
 import { partitionRows, rowsHere } from '../rows.ts';
 import { packedRows } from './weights.ts';
 
@@ -22,6 +22,10 @@ export type Crew = {
 };
 
 type Division = Pick<Setup<unknown>, 'data' | 'hosts' | 'workers' | 'partitions'>;
+
+/** Each crew has its own batch statistics and optimizer state, so several crews need shuffled rows. */
+export const hasSeveralCrews = ({ hosts, partitions = hosts }: Execution): boolean =>
+  partitions > 1;
 
 /** Number of this host's threads that train the network together. `work`: number of steps, and time of a step. */
 export function membersHere(

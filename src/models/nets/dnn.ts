@@ -7,6 +7,7 @@ import { defineModel } from '../contract/define.ts';
 import { labelsFor, taskOf } from '../contract/labels.ts';
 import type { TrainRequest } from '../contract/model.ts';
 import type { ValuesOf } from '../contract/options.ts';
+import { hasSeveralCrews } from './crew.ts';
 import { itemsOf, type Item } from './description.ts';
 import { lineOf } from './given-layers.ts';
 import { learn, netBytes, type Design } from './learn.ts';
@@ -52,6 +53,7 @@ export const dnn = defineModel({
   options: dnnOptions,
   unused: unusedOf,
   mustNotSpill,
+  shuffles: (_, execution) => hasSeveralCrews(execution),
   needs(sketched, given) {
     const options = { ...given, task: likelyTask(sketched.data, given) };
     return netBytes(sketched, options, designOf(options));

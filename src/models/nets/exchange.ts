@@ -91,7 +91,7 @@ type Given = { readonly host: number; readonly step: number };
 function stepLayer(working: Working, l: number, given: readonly Given[]): void {
   const { ctx, crew } = working;
   const { kernels, options, state, arena } = ctx;
-  const { net, factors, lambda, crews } = options;
+  const { net, factors, lambda, turns } = options;
   const layer = net.layers[l]!;
   const { inputs, units, rowBytes: own } = layer;
   const xBytes = sampleBytes(net, layer.from);
@@ -117,7 +117,7 @@ function stepLayer(working: Working, l: number, given: readonly Given[]): void {
         rowBytes: own,
       },
       state: ctx.buffer('peers') + speeds,
-      stepped: openStep(kernels, options, { t: step, ...allSteps(ctx), crews }),
+      stepped: openStep(kernels, options, { t: step, ...allSteps(ctx), turns }),
     };
   });
   const present = peers.filter(({ count }) => count > 0);
@@ -125,7 +125,7 @@ function stepLayer(working: Working, l: number, given: readonly Given[]): void {
     for (const peer of present) {
       gradient(peer);
       const ask = { ...rows, rowBytes: own, weights, state: peer.state, changes: peer.changes };
-      const decay = rows.first < inputs ? lambda / crews : 0;
+      const decay = rows.first < inputs ? lambda / turns.active : 0;
       if (peer.stepped({ ...ask, decay, inPlace: false }) >= 0) throw notFinite(ctx, l);
       ctx.poll();
     }
@@ -154,7 +154,7 @@ function stepLayer(working: Working, l: number, given: readonly Given[]): void {
   const running = weights + (inputs + 2) * own;
   for (const { groups, changes } of present) {
     kernels.bytes_zero(2 * own, changes);
-    addRunning(kernels, groups, { running, crews, to: changes });
+    addRunning(kernels, groups, { running, crews: turns.active, to: changes });
   }
   for (const { changes } of present) kernels.f32_add(own / 2, changes, running);
 }

@@ -45,6 +45,7 @@ import { tellSaved, withFactors } from './sending.ts';
 import { passClocks, stepsOf, tableOf, type NetOptions } from './state.ts';
 import { lossIn, netIn, type NetFacts } from './stored.ts';
 import { firstRows, takeWeights } from './tensors.ts';
+import { planTurns } from './turns.ts';
 import type { SeveralTargets } from './loss.ts';
 
 type Request = TrainRequest<Samples, Values>;
@@ -219,7 +220,7 @@ function programOptions(
     passes: passesFor(stepsOf(data.rows, batch), passes, design.leastPasses),
     ...(design.motion && { motion: design.motion }),
     together: isTogether,
-    crews: isTogether ? hosts : partitions,
+    turns: planTurns(net, batchSize, partitions ?? hosts),
     inPlace: isTogether && hosts === 1 && optimizer !== 'adarevision',
   };
 }

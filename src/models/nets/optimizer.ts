@@ -4,6 +4,7 @@
 //   rate of step t of T:   rises as η · t / w in the first w steps, then falls from η to 0 by the schedule, or stays at η
 import type { Kernels } from '../../memory/signatures.ts';
 import type { TableSpec } from '../../program/program.ts';
+import type { Turns } from './turns.ts';
 
 export const optimizers = ['adam', 'momentum', 'adarevision'] as const;
 export const schedules = ['cosine', 'linear', 'constant'] as const;
@@ -68,25 +69,35 @@ type Ask = Rows & {
   readonly inPlace: boolean;
 };
 
-/** Returns the update function of step `t`. `crews`: number of crews that take steps at the same time. */
+/**
+ * Returns the update function of step `t`.
+ *
+ * The steps of k crews add up to the step of one crew with the whole batch. Adam divides by the noise of the crew's own
+ * gradient, which is √k times that of the whole batch; so its rate is divided by √k, not by k. A crew that skips steps
+ * lets its moving averages decay for the skipped ones, too.
+ */
 export function openStep(
   { net_adam, net_momentum }: Kernels,
   options: OptimizerOptions,
-  at: Steps & { readonly t: number; readonly crews: number },
+  at: Steps & { readonly t: number; readonly turns: Turns },
 ): (ask: Ask) => number {
   const { optimizer, momentum } = options;
   const rate = rateAt(options, at.t, at);
   // Adam's bias correction: its moving averages begin at 0.
   const [first, second] = [1 - betas[0] ** (at.t + 1), Math.sqrt(1 - betas[1] ** (at.t + 1))];
-  const adamRate = (rate * second) / first / at.crews;
+  const { active, duty } = at.turns;
+  const adamRate = (rate * second) / first / Math.sqrt(active);
+  const decays = [betas[0] ** (1 / duty), betas[1] ** (1 / duty)] as const;
+  const kept = momentum ** (1 / duty);
+  const momentumRate = duty === 1 ? rate : (rate * (1 - kept)) / (1 - momentum);
   return ({ first: row, count, list, rowBytes, weights, state, changes, decay, inPlace }) => {
     const [w, s] = [weights + row * rowBytes, state + row * rowBytes * slotsOf(options)];
     const rows = [count, list, rowBytes] as const;
     const apply = inPlace ? 1 : 0;
     if (optimizer === 'adam') {
-      return net_adam(...rows, adamRate, ...betas, 1e-8 * second, decay, apply, w, s, changes);
+      return net_adam(...rows, adamRate, ...decays, 1e-8 * second, decay, apply, w, s, changes);
     }
-    const [own, keep] = optimizer === 'momentum' ? [rate, momentum] : [1, 0];
+    const [own, keep] = optimizer === 'momentum' ? [momentumRate, kept] : [1, 0];
     return net_momentum(...rows, own, keep, decay, apply, w, s, changes);
   };
 }

@@ -5,7 +5,7 @@ import type { Samples } from '../../data/dataset.ts';
 import type { Session, TrainRequest } from '../contract/model.ts';
 import { rowsHere } from '../rows.ts';
 import { chooseFactors, savedBytes, type Factors } from './factors.ts';
-import { stepsOf, type NetOptions } from './state.ts';
+import { countBatchRows, type NetOptions } from './state.ts';
 
 /** Returns the options with `factors` set, if some layers' factors take fewer bytes than their weights. */
 export async function withFactors(
@@ -16,7 +16,7 @@ export async function withFactors(
   const { together: isCrew, optimizer, net } = options;
   if (world.size === 1) return options;
   const all = await together(world, 'batches', (talk) => talk.exchange(rowsHere(data)));
-  const most = Math.ceil(Math.max(...all) / stepsOf(data.rows, options)) + 1;
+  const most = countBatchRows({ data, options }, Math.max(...all));
   const factors = chooseFactors(net, { hosts: world.size, most, staleness: policy.staleness });
   if (factors === undefined) return options;
   // Factors do not work with AdaRevision, whose steps depend on all earlier gradients that a row's owner has seen.

@@ -1,7 +1,6 @@
 // State that the clocks of a training share: options, private memory of a thread, and addresses in its host's memory.
 import { SystemError } from '../../base/errors.ts';
 import { createPrng } from '../../base/prng.ts';
-import { rangeOf } from '../../base/ranges.ts';
 import type { Dataset, Samples } from '../../data/dataset.ts';
 import { openRowReader } from '../../data/rows/blocks.ts';
 import {
@@ -25,6 +24,7 @@ import { padded, tableBytes, tableRows, type Layer, type Net } from './network.t
 import { slotsOf, type OptimizerOptions, type Steps } from './optimizer.ts';
 import { openTools, takingFrom, type SparseRows, type Tools } from './pass.ts';
 import { groupsOf, pieceRows, roomsFor, rowsAtOnce, type Part, type Rooms } from './rooms.ts';
+import { sliceBatch, type Turns } from './turns.ts';
 import { packRows, panelsOf, type Weights } from './weights.ts';
 
 export type NetOptions = OptimizerOptions &
@@ -45,8 +45,7 @@ export type NetOptions = OptimizerOptions &
     readonly stopBy: string | undefined;
     /** True if the threads of a host form a crew. */
     readonly together: boolean;
-    /** Number of crews on all hosts. */
-    readonly crews: number;
+    readonly turns: Turns;
     /** True if weights are changed in place, since no other host has them. */
     readonly inPlace: boolean;
     /** Layers whose gradients are exchanged as factors. */
@@ -68,10 +67,13 @@ export function stepsOf(rows: number, { held, batchSize }: Pick<NetOptions, 'hel
 
 type Asked = Pick<Setup<NetOptions>, 'data' | 'options'>;
 
+/** Maximum number of rows in the batch of a crew that has `crewRows` rows. */
+export const countBatchRows = ({ data, options }: Asked, crewRows: number): number =>
+  Math.ceil(crewRows / stepsOf((data as Samples).rows, options) / options.turns.duty) + 1;
+
 /** Maximum number of rows in one crew's batch, and the memory layout for them. */
 function roomsOf({ data, options }: Asked): { readonly most: number; readonly rooms: Rooms } {
-  const samples = data as Samples;
-  const most = Math.ceil(rowsHere(samples) / stepsOf(samples.rows, options)) + 1;
+  const most = countBatchRows({ data, options }, rowsHere(data as Samples));
   return { most, rooms: roomsFor(options.net, most, groupsOf(options.net, most) + 1) };
 }
 
@@ -310,17 +312,22 @@ export type Batch = Readonly<Record<'directory' | 'count' | 'costs', number>>;
 
 /** The crew's rows in a step. */
 export function batchOf(working: Working, step: number): Batch {
-  const { arena, data, state } = working.ctx;
+  const { arena, data, options, state } = working.ctx;
   const training = arena.i32[working.training]!;
   const near = windowOf(data as Samples, state.steps, step);
-  const { first, last } = rangeOf(training, near.last - near.first, step - near.first);
+  const { first, last } = sliceBatch(options.turns, {
+    crew: working.crew.number,
+    rows: training,
+    steps: near.last - near.first,
+    step: step - near.first,
+  });
   const directory = working.order + 16 * first;
   return { directory, count: last - first, costs: costsAt(working, directory) };
 }
 
-/** A seed for a step of a crew, the same on every thread. */
+/** A seed for a step of a crew, the same on every thread and host. */
 export const seedOf = ({ ctx, crew }: Working): number =>
-  createPrng(ctx.seed, Math.imul(ctx.clock, 1009) + crew.index + 1).uint32() | 0;
+  createPrng(ctx.seed, Math.imul(ctx.clock, 1009) + crew.number + 1).uint32() | 0;
 
 /** Writes a part's scaled input columns. Sparse rows are not copied: their kernel arguments are returned instead. */
 export function placeRows(

@@ -32,8 +32,8 @@ function wholeOf(working: Working, first: number, count: number): Part {
 function openChange(working: Working, t: number): Change {
   const { ctx } = working;
   const { options, state } = ctx;
-  const { crews, inPlace, net, lambda } = options;
-  const stepped = openStep(ctx.kernels, options, { t, ...allSteps(ctx), crews });
+  const { turns, inPlace, net, lambda } = options;
+  const stepped = openStep(ctx.kernels, options, { t, ...allSteps(ctx), turns });
   return (l, rows, gradient) => {
     const { inputs, rowBytes, own } = net.layers[l]!;
     const table = ctx.table(tableOf(l));
@@ -52,7 +52,7 @@ function openChange(working: Working, t: number): Change {
       changes,
       inPlace,
       // The L2 penalty is on weights only, not on biases, shifts and gains.
-      decay: first < inputs || own !== undefined ? lambda / crews : 0,
+      decay: first < inputs || own !== undefined ? lambda / turns.active : 0,
     });
     ctx.poll();
     if (bad >= 0) throw notFinite(ctx, l);
@@ -121,7 +121,7 @@ function stepNormed(working: Working, { count }: Batch, change: Change, l: numbe
   const table = ctx.table(tableOf(l));
   const running = table.at + (inputs + 2) * rowBytes;
   const to = options.inPlace ? running : table.incRange(inputs + 2, 2);
-  addRunning(kernels, given, { running, crews: options.crews, to });
+  addRunning(kernels, given, { running, crews: options.turns.active, to });
 }
 
 /** Updates the weights of a user's kernel by the gradients of all groups, added in their order. */

@@ -6,9 +6,9 @@ import { countOf, cutRanges } from '../../data/rows/windows.ts';
 import { weightsAt } from '../rows.ts';
 import { costsAt, judgedRows, windowsAt, type Batch, type Working } from './state.ts';
 
-/** Seed for the order of a crew's rows in a pass, the same on every thread. */
+/** Seed for the order of a crew's rows in a pass, the same on every thread and host. */
 const seedOfPass = ({ ctx, crew }: Working, pass: number): number =>
-  createPrng(ctx.seed, Math.imul(pass, 1013) + crew.index).uint32();
+  createPrng(ctx.seed, Math.imul(pass, 1013) + crew.number).uint32();
 
 /** Reads the member's part of a window's rows, which stay in memory until the next window. */
 export function bringWindow(working: Working, pass: number, window: number): void {

@@ -101,6 +101,8 @@ export type OwnModel = {
   readonly input: Dataset['kind'];
   /** Kind of the labels; undefined: the default, classes. */
   readonly labels: Labelling | undefined;
+  /** True if the rows are shuffled before the training. */
+  readonly shuffle?: boolean | undefined;
   readonly options: Declarations;
   readonly passes: number;
   /** True if the program reads its files itself. */
@@ -142,7 +144,7 @@ export function objectiveOf({ loss, rows }: Sums): number | undefined {
 /** Name of a program that declares none: its model is named after the file. */
 export const unnamed = 'program';
 
-type Kind = Pick<OwnModel, 'input' | 'labels'>;
+type Kind = Pick<OwnModel, 'input' | 'labels' | 'shuffle'>;
 /** A program with its types erased. The runtime still passes it the options and data that it declared. */
 type AnyLearning = Learning<Declarations, unknown, Dataset, unknown> & Partial<Loading<unknown>>;
 
@@ -314,15 +316,21 @@ function define(kind: Kind, program: object): OwnProgram {
  *
  * `labels`: 'class' (default): `y` is the index of a class, and `predict` returns such an index, or a score for each
  * class. 'number': `y` is a number. 'none': labels are not read.
+ *
+ * `shuffle`: true shuffles the rows once across all partitions and hosts. Steps on a `batch` need it for sorted files.
  */
 export function defineSamples<
   const O extends Declarations = {},
   State = undefined,
   Own extends OwnState = {},
 >(
-  program: Learning<O, State, Samples, SampleRow, Own> & { readonly labels?: Labelling },
+  program: Learning<O, State, Samples, SampleRow, Own> & {
+    readonly labels?: Labelling;
+    readonly shuffle?: boolean;
+  },
 ): OwnProgram {
-  return define({ input: 'samples', labels: program.labels }, program);
+  const { labels, shuffle } = program;
+  return define({ input: 'samples', labels, shuffle }, program);
 }
 
 /** Defines a program that learns from ratings, like `defineSamples`; its rows are `ctx.ratings()`. */

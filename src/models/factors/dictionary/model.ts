@@ -132,6 +132,8 @@ export const sparseCoding = defineModel({
     nonzeros: transform !== 'omp' && 'without --transform omp',
   }),
   mustNotSpill: ({ weights }) => (weights === undefined ? undefined : weightsInMemory),
+  // A mini-batch is a contiguous slice of each partition.
+  shuffles: (given) => Number(given['batch-size'] ?? 0) > 0,
   needs(sketched, { atoms: rank }) {
     const partitions = partitionsFor({ threads: [sketched.threads] });
     const options = { rank, atoms: true, coder: 'lasso', first: 0 };

@@ -22,6 +22,7 @@ import { truthOf } from '../../contract/evaluate.ts';
 import { denseRows } from '../../explain/sample.ts';
 import { scalesOf } from '../../moments.ts';
 import { nearestAccuracy } from '../../neighbours/search.ts';
+import { pickSampleRows } from '../../row-sample.ts';
 import { takeSamples } from '../../subset.ts';
 import { project } from '../project.ts';
 import { atMostColumns, subspaceProgram } from '../pca/subspace.ts';
@@ -147,7 +148,7 @@ async function betterMap(
   const sizeOf = (at: number) => Math.sqrt(kernels.f32_sum_squares(length, at));
   const size = sizeOf(learnt) / (sizeOf(axes) || 1);
   const count = Math.min(all.rows, comparedMax);
-  const rows = Int32Array.from({ length: count }, (_, i) => Math.floor((i * all.rows) / count));
+  const rows = pickSampleRows(arena, all, count);
   const some = takeSamples(arena, all, rows);
   let best = { accuracy: -1, at: learnt };
   for (const share of learntShares) {

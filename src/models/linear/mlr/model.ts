@@ -43,7 +43,7 @@ import { mlrState } from '../stored.ts';
 import { weightOf, weightsInMemory } from '../../contract/weighing.ts';
 import { haveOdds, halvesOf, oddsOf } from './odds.ts';
 import { planSteps } from './steps.ts';
-import { clocksPerPass, mlrSgd, type MlrSgdOptions } from './sgd.ts';
+import { canDrift, clocksPerPass, mlrSgd, type MlrSgdOptions } from './sgd.ts';
 import { mlrShape } from './shape.ts';
 
 type Asked = TrainRequest<Samples, ValuesOf<typeof mlrOptions>>;
@@ -313,6 +313,7 @@ export const mlr = defineModel({
     const cut = { options: { intercept, method }, partitions };
     return scaling + bufferBytes(mlrBatch, sketched, cut);
   },
+  shuffles: ({ solver }, execution) => solver === 'sgd' && canDrift(execution),
   spreads: canSpread,
   state: mlrState,
   perColumn: {},

@@ -15,6 +15,7 @@ import type { Samples } from '../../../data/dataset.ts';
 import { softmaxWorkBytes } from '../../../memory/products.ts';
 import { defineProgram, type PartitionWork, type PushContext } from '../../../program/program.ts';
 import { openBatches, type Batch } from '../../../data/rows/batches.ts';
+import type { Execution } from '../../contract/model.ts';
 import { partitionRows, storageCode, unpackBytes } from '../../rows.ts';
 import { mlrShape, type MlrShape } from './shape.ts';
 import { evenSteps } from './steps.ts';
@@ -55,6 +56,15 @@ function samplesOf(data: unknown): Samples {
 
 export function clocksPerPass(rows: number, batchSize: number): number {
   return Math.max(1, Math.round(rows / batchSize));
+}
+
+/**
+ * True if a worker can take several steps without those of others. On a sorted file these steps would all favour its
+ * own classes. Otherwise each batch has rows of all partitions, and their order does not matter.
+ */
+export function canDrift({ hosts, policy }: Execution): boolean {
+  if (policy === undefined) return hosts > 1;
+  return policy.consistency === 'async' || policy.staleness > 1;
 }
 
 /** The rows of partition `p` that the clock visits. */

@@ -19,6 +19,7 @@ import { bufferOf, runHere } from '../../../contract/run.ts';
 import { weightOf } from '../../../contract/weighing.ts';
 import { scalesOf } from '../../../moments.ts';
 import { neighboursPlace, type Scaling } from '../../../points.ts';
+import { pickSampleRows } from '../../../row-sample.ts';
 import { takeSamples } from '../../../subset.ts';
 import type { svmOptions } from '../options.ts';
 import { likenessRows, strideFor, turnPoints, type Points } from './program.ts';
@@ -123,7 +124,7 @@ async function choose(
   if (gamma !== undefined && options.lambda !== undefined) return { gamma, lambda };
   const mark = arena.mark();
   const count = Math.min(all.rows, judges.rows);
-  const some = Int32Array.from({ length: count }, (_, i) => Math.floor((i * all.rows) / count));
+  const some = pickSampleRows(arena, all, count);
   const data = takeSamples(arena, all, some);
   const { train: learning, held } = holdBack(
     { rows: count, labels: truthOf(arena, data) },

@@ -1,0 +1,112 @@
+// Moves per-row arrays by a permutation, within a host and between hosts: an all-to-all exchange in rounds of bounded
+// size. Every host derives the same rounds, so messages hold only values. A round reads all of its rows before it
+// writes any, so an array can be its own destination.
+import { free } from '../../base/free.ts';
+import { limits } from '../../base/limits.ts';
+import type { Range } from '../../base/ranges.ts';
+import type { Talk } from '../../base/together.ts';
+import type { Arena } from '../../memory/arena.ts';
+import type { DataFile } from '../dataset.ts';
+import { sumOf } from '../lists.ts';
+import { withSpill, type OpenSpill } from '../spill/file.ts';
+import { byteOf, isInFile } from '../spill/places.ts';
+import type { Move, RowPermutation } from './permutation.ts';
+
+/** Bytes in memory or in the spill file (spill/places.ts). */
+export type Span = { readonly place: number; readonly bytes: number };
+
+/** An array with values for each row of this host: returns where the values of some rows are, in order. */
+export type RowArray = (rows: Range) => readonly Span[];
+
+export type Transfer = { readonly source: RowArray; readonly destination: RowArray };
+
+export type Exchange = {
+  readonly arena: Arena;
+  readonly talk: Talk;
+  readonly rank: number;
+  /** By rank: the end of the host's range of rows. */
+  readonly ends: readonly number[];
+  readonly permutation: RowPermutation;
+  /** Mean bytes of a row; the same on all hosts. */
+  readonly rowBytes: number;
+  readonly spill: DataFile | undefined;
+};
+
+/** Maximum moves of a round, so that the event loop runs often. */
+const roundMovesMax = 4096;
+
+function* listRounds({ permutation, rowBytes }: Exchange): Generator<readonly Move[]> {
+  let [round, bytes]: [Move[], number] = [[], 0];
+  for (const group of permutation.listGroups()) {
+    round.push(...group);
+    bytes += sumOf(group, ({ count }) => count * rowBytes);
+    if (bytes < limits.shuffleRoundBytes && round.length < roundMovesMax) continue;
+    yield round;
+    [round, bytes] = [[], 0];
+  }
+  if (round.length > 0) yield round;
+}
+
+/** The spans that this host sends in a round, by receiver, and those that it receives, by sender. */
+function planRound({ rank, ends }: Exchange, round: readonly Move[], all: readonly Transfer[]) {
+  const [sent, received] = [ends.map((): Span[] => []), ends.map((): Span[] => [])];
+  const findHost = (row: number) => ends.findIndex((end) => row < end);
+  for (const move of round) {
+    // A run may lie on several hosts.
+    for (let done = 0; done < move.count;) {
+      const [from, to] = [move.from + done, move.to + done];
+      const [sender, receiver] = [findHost(from), findHost(to)];
+      const count = Math.min(move.count - done, ends[sender]! - from, ends[receiver]! - to);
+      for (const { source, destination } of all) {
+        if (sender === rank) sent[receiver]!.push(...source({ first: from, last: from + count }));
+        if (receiver === rank) {
+          received[sender]!.push(...destination({ first: to, last: to + count }));
+        }
+      }
+      done += count;
+    }
+  }
+  return { sent, received };
+}
+
+/** Copies spans into a message (`read`), or a message into spans (`write`). */
+function copySpans(
+  { arena: { u8 }, spill }: Exchange,
+  spans: readonly Span[],
+  { message, mode }: { readonly message: Uint8Array; readonly mode: 'read' | 'write' },
+): void {
+  const copy = (file?: OpenSpill) => {
+    let address = 0;
+    for (const { place, bytes } of spans) {
+      if (isInFile(place)) file![mode]({ at: byteOf(place), address, bytes });
+      else if (mode === 'read') message.set(u8.subarray(place, place + bytes), address);
+      else u8.set(message.subarray(address, address + bytes), place);
+      address += bytes;
+    }
+  };
+  if (spill === undefined) copy();
+  else withSpill({ u8: message }, { ...spill, mode }, copy);
+}
+
+/** Writes each row of the sources to its new position in the destinations. All hosts must call it. */
+export async function moveRows(exchange: Exchange, transfers: readonly Transfer[]): Promise<void> {
+  const { talk, rank } = exchange;
+  for (const round of listRounds(exchange)) {
+    const { sent, received } = planRound(exchange, round, transfers);
+    const outgoing = sent.map((spans) => {
+      const message = new Uint8Array(sumOf(spans, ({ bytes }) => bytes));
+      copySpans(exchange, spans, { message, mode: 'read' });
+      return message;
+    });
+    for (const [receiver, own] of outgoing.entries()) {
+      const incoming = await talk.gather(own, receiver);
+      if (receiver === rank) {
+        incoming.forEach((message, sender) => {
+          copySpans(exchange, received[sender]!, { message, mode: 'write' });
+        });
+      }
+      incoming.forEach(free);
+    }
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+}

@@ -1,0 +1,174 @@
+// Shuffles samples across all hosts, so that every range of rows is a random sample of the data, whatever the order of
+// the file. Each host keeps its number of rows.
+//
+//   labels, weights, offsets   copied
+//   dense rows                 swapped in place, in memory or in the spill file, and swapped back afterwards
+//   sparse rows                copied, because their lengths differ: in memory, or to the end of the spill file
+import { limits } from '../../base/limits.ts';
+import { together } from '../../base/together.ts';
+import type { World } from '../../base/world.ts';
+import { align } from '../../memory/address.ts';
+import type { Arena } from '../../memory/arena.ts';
+import type { SampleBlock, Samples, Target } from '../dataset.ts';
+import { placeExactLabels, readExactLabels } from '../exact-labels.ts';
+import { sumOf } from '../lists.ts';
+import { openIndex, rowBytes } from '../rows/file-blocks.ts';
+import { cutSamples } from '../rows/cut.ts';
+import { labelledAt, withTarget } from '../targets.ts';
+import { moveRows, type RowArray, type Span, type Transfer } from './exchange.ts';
+import { createRowPermutation } from './permutation.ts';
+
+type Shuffle = {
+  readonly arena: Arena;
+  /** The hosts that share the rows. */
+  readonly world: World;
+  readonly data: Samples;
+  readonly seed: number;
+};
+
+const countLocalRows = ({ blocks }: Samples): number => sumOf(blocks, ({ rows }) => rows);
+
+function transferRows({ arena, world, data, seed }: Shuffle, transfers: readonly Transfer[]) {
+  return together(world, 'shuffle', async (talk) => {
+    const ends = await talk.exchange(data.first + countLocalRows(data));
+    const permutation = createRowPermutation(data.rows, seed);
+    const sizes = { ends, rowBytes: rowBytes(data), spill: data.spill };
+    await moveRows({ arena, talk, rank: world.rank, permutation, ...sizes }, transfers);
+  });
+}
+
+/** An array at `place` with `width` bytes for each row of this host. */
+const viewFlat =
+  ({ first: hostFirst }: Samples, place: number, width: number): RowArray =>
+  ({ first, last }) => [
+    { place: place + (first - hostFirst) * width, bytes: (last - first) * width },
+  ];
+
+/** An array that has a span in each block. */
+function viewBlocks(arena: Arena, data: Samples, locate: (block: SampleBlock) => Span): RowArray {
+  const findBlocks = openIndex(data);
+  const { storage, stride } = data;
+  return (rows) => cutSamples(arena, { storage, stride, ...findBlocks(rows) }, rows).map(locate);
+}
+
+/** Copies the labels, weights and offsets in shuffled order. */
+async function shuffleRowValues(shuffle: Shuffle): Promise<Samples> {
+  const { arena, data } = shuffle;
+  const transfers: Transfer[] = [];
+  const addCopy = (source: RowArray, width: number) => {
+    const place = arena.allocate(countLocalRows(data) * width + 16);
+    transfers.push({ source, destination: viewFlat(data, place, width) });
+    return place;
+  };
+  const copyFlat = (place: number, width: number) => addCopy(viewFlat(data, place, width), width);
+  // Some blocks of numeric labels may lack f64 values, but all hosts must send the same arrays.
+  const copyExact = ({ labels, blocks }: Samples) => {
+    if (labels !== 'number') return undefined;
+    const place = placeExactLabels(arena, readExactLabels(arena, { blocks }));
+    const values = viewFlat(data, place, 8);
+    transfers.push({ source: values, destination: values });
+    return place;
+  };
+  const copyTarget = (target: Target): Target => {
+    const exact = copyExact(withTarget(data, target));
+    return { ...target, place: copyFlat(target.place, 4), ...(exact !== undefined && { exact }) };
+  };
+  const labels = viewBlocks(arena, data, ({ target, rows }) => ({
+    place: target,
+    bytes: rows * 4,
+  }));
+  // These serve to split and to name rows, which happens outside of a training.
+  const { ids: _, groups: __, times: ___, rowNumbers: ____, ...rest } = data;
+  const { weights, offsets, targets } = data;
+  const shuffled: Samples = {
+    ...rest,
+    shuffleSeed: shuffle.seed,
+    blocks: labelledAt(data.blocks, addCopy(labels, 4), copyExact(data)),
+    ...(weights && { weights: { ...weights, at: copyFlat(weights.at, 8) } }),
+    ...(offsets !== undefined && { offsets: copyFlat(offsets, 8) }),
+    ...(targets && { targets: targets.map(copyTarget) }),
+  };
+  await transferRows(shuffle, transfers);
+  return shuffled;
+}
+
+function swapDenseRows(shuffle: Shuffle): Promise<void> {
+  const { arena, data } = shuffle;
+  const width = data.stride * (data.storage === 'u8' ? 1 : 4);
+  const values = viewBlocks(arena, data, ({ x, rows }) => ({ place: x, bytes: rows * width }));
+  return transferRows(shuffle, [{ source: values, destination: values }]);
+}
+
+/** The number of entries of each of this host's rows after the shuffle. */
+async function shuffleRowLengths(shuffle: Shuffle): Promise<Int32Array> {
+  const { arena, data } = shuffle;
+  const { i32 } = arena;
+  const place = arena.allocate(countLocalRows(data) * 4);
+  let end = place / 4;
+  for (const { rows, rowStart } of data.blocks) {
+    for (let at = rowStart / 4; at < rowStart / 4 + rows; at++)
+      i32[end++] = i32[at + 1]! - i32[at]!;
+  }
+  const lengths = viewFlat(data, place, 4);
+  await transferRows(shuffle, [{ source: lengths, destination: lengths }]);
+  return i32.subarray(place / 4, end);
+}
+
+/** Gives the blocks of `data` new, empty entries for rows of the given lengths. */
+function allocateEntries({ i32, allocate }: Arena, data: Samples, lengths: Int32Array): Samples {
+  const { spill } = data;
+  let fileBytes = align(spill?.bytes ?? 0, 16);
+  const reserve = (bytes: number) => {
+    if (spill === undefined) return allocate(bytes + 16);
+    fileBytes += bytes;
+    return limits.memoryBytes + fileBytes - bytes;
+  };
+  let row = 0;
+  const blocks = data.blocks.map((block) => {
+    const rowStart = allocate((block.rows + 1) * 4);
+    let nonzeros = 0;
+    i32[rowStart / 4] = 0;
+    for (let i = 1; i <= block.rows; i++) i32[rowStart / 4 + i] = nonzeros += lengths[row++]!;
+    const [index, value] = [reserve(nonzeros * 4), reserve(nonzeros * 4)];
+    return { ...block, nonzeros, rowStart, index, value };
+  });
+  return { ...data, blocks, ...(spill && { spill: { ...spill, bytes: fileBytes } }) };
+}
+
+async function copySparseRows(shuffle: Shuffle, labelled: Samples): Promise<Samples> {
+  const { arena, data } = shuffle;
+  const shuffled = allocateEntries(arena, labelled, await shuffleRowLengths(shuffle));
+  const transfers = (['index', 'value'] as const).map((array) => {
+    const locate = (block: SampleBlock) => ({
+      place: block[array] + arena.i32[block.rowStart / 4]! * 4,
+      bytes: block.nonzeros * 4,
+    });
+    return {
+      source: viewBlocks(arena, data, locate),
+      destination: viewBlocks(arena, shuffled, locate),
+    };
+  });
+  await transferRows(shuffle, transfers);
+  return shuffled;
+}
+
+/** Bytes of the copy that a shuffle makes of the rows' values. */
+export const countCopiedBytes = ({ storage, nonzeros }: Samples): number =>
+  storage === 'csr' ? 8 * nonzeros : 0;
+
+/** Calls `use` with the shuffled rows. `shuffle.data` must not be read until it returns. All hosts must call it. */
+export async function withShuffledRows<Result>(
+  shuffle: Shuffle,
+  use: (shuffled: Samples) => Promise<Result>,
+): Promise<Result> {
+  const labelled = await shuffleRowValues(shuffle);
+  if (labelled.storage === 'csr') return use(await copySparseRows(shuffle, labelled));
+  await swapDenseRows(shuffle);
+  const result = await use(labelled).catch(async (error: unknown) => {
+    // A failure ends a job of several hosts, which may be gone. A single host may train on these rows again.
+    if (shuffle.world.size === 1) await swapDenseRows(shuffle);
+    throw error;
+  });
+  await swapDenseRows(shuffle);
+  return result;
+}

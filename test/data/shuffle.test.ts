@@ -1,0 +1,155 @@
+// The shuffle across hosts: every row arrives whole at the position that the permutation gives it.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { limits } from '../../src/base/limits.ts';
+import type { Range } from '../../src/base/ranges.ts';
+import { denseBlock, plainSamples, type Samples } from '../../src/data/dataset.ts';
+import { readExactLabels } from '../../src/data/exact-labels.ts';
+import { sampleRows } from '../../src/data/rows/samples.ts';
+import { createRowPermutation } from '../../src/data/shuffle/permutation.ts';
+import { withShuffledRows } from '../../src/data/shuffle/samples.ts';
+import { openArena, type Arena } from '../../src/memory/arena.ts';
+import { planLayout } from '../../src/memory/layout.ts';
+import { memoryOf } from '../helpers/fuzz-hosts.ts';
+import { fakeWorlds } from '../helpers/worlds.ts';
+
+const seed = 5;
+
+function createArena(rank: number): Arena {
+  const memory = memoryOf(rank);
+  return openArena(memory, planLayout(1, memory.buffer.byteLength), true);
+}
+
+/** Row i has i % 3 cells, each of the value i + 1. Its label is i + 0.1, its weight 2i, and its target 3i. */
+const createCells = (row: number) => [0, 1].map((column) => (column < row % 3 ? row + 1 : 0));
+
+function placeSamples(arena: Arena, shape: Pick<Samples, 'rows' | 'storage'>, range: Range) {
+  const place = (values: Int32Array | Float32Array | Float64Array) => {
+    const at = arena.allocate(values.byteLength + 16);
+    arena.u8.set(new Uint8Array(values.buffer), at);
+    return at;
+  };
+  const all = Array.from({ length: range.last - range.first }, (_, i) => range.first + i);
+  const parts = [all.slice(0, 7), all.slice(7)].filter((rows) => rows.length > 0);
+  const blocks = parts.map((rows) => {
+    const labels = rows.map((row) => row + 0.1);
+    const block = {
+      ...denseBlock({ rows: rows.length, target: place(Float32Array.from(labels)), x: 0 }),
+      exact: place(Float64Array.from(labels)),
+    };
+    if (shape.storage === 'f32') {
+      return {
+        ...block,
+        x: place(Float32Array.from(rows.flatMap((row) => [...createCells(row), 0, 0]))),
+      };
+    }
+    const cells = rows.map((row) => createCells(row).filter((cell) => cell !== 0));
+    let nonzeros = 0;
+    const rowStart = place(
+      Int32Array.from([0, ...cells.map(({ length }) => (nonzeros += length))]),
+    );
+    const index = place(Int32Array.from(cells.flatMap((row) => [...row.keys()])));
+    return { ...block, nonzeros, rowStart, index, value: place(Float32Array.from(cells.flat())) };
+  });
+  const target = { name: 't', at: 0, labels: 'class', classes: [] } as const;
+  return {
+    ...plainSamples,
+    ...shape,
+    labels: 'number',
+    first: range.first,
+    columns: 2,
+    stride: shape.storage === 'f32' ? 4 : 0,
+    nonzeros: shape.rows,
+    blocks,
+    weights: {
+      at: place(Float64Array.from(all, (row) => 2 * row)),
+      total: 1,
+      sum: 1,
+    },
+    targets: [{ ...target, place: place(Int32Array.from(all, (row) => 3 * row)) }],
+  } satisfies Samples;
+}
+
+function assertRows(
+  arena: Arena,
+  data: Samples,
+  range: Range,
+  findSource: (row: number) => number,
+) {
+  const labels = readExactLabels(arena, data);
+  let i = 0;
+  for (const { x, y } of sampleRows(arena, data, range)) {
+    const row = findSource(range.first + i);
+    const [weight, target] = [
+      arena.f64[data.weights!.at / 8 + i],
+      arena.i32[data.targets![0]!.place / 4 + i],
+    ];
+    const expected = [...createCells(row), Math.fround(row + 0.1), row + 0.1, 2 * row, 3 * row];
+    const actual = [...x, y, labels[i++], weight, target];
+    if (actual.some((value, at) => value !== expected[at])) assert.equal(actual, expected);
+  }
+  assert.is(i, range.last - range.first);
+}
+
+// With 70,001 rows a run has two rows: odd ends cut runs, and the last row has no run.
+const divisions = [[101], [40, 40, 101], [23_333, 46_667, 70_001]];
+
+for (const storage of ['f32', 'csr'] as const) {
+  for (const ends of divisions) {
+    test(`shuffle: rows arrive whole, and the data is unchanged afterwards (${storage}, ends ${ends.join()})`, async () => {
+      const rows = Math.max(...ends);
+      const { findSource } = createRowPermutation(rows, seed);
+      const hosts = fakeWorlds(ends.length).map(async (world) => {
+        const arena = createArena(world.rank);
+        const range = { first: ends[world.rank - 1] ?? 0, last: ends[world.rank]! };
+        const data = placeSamples(arena, { rows, storage }, range);
+        await withShuffledRows({ arena, world, data, seed }, (shuffled) =>
+          Promise.resolve(assertRows(arena, shuffled, range, findSource)),
+        );
+        assertRows(arena, data, range, (row) => row);
+      });
+      await Promise.all(hosts);
+    });
+  }
+}
+
+test('shuffle: a single host has its rows back after a training that failed', async () => {
+  const [arena, range] = [createArena(0), { first: 0, last: 50 }];
+  const data = placeSamples(arena, { rows: 50, storage: 'f32' }, range);
+  const shuffle = { arena, world: fakeWorlds(1)[0]!, data, seed };
+  const failed = withShuffledRows(shuffle, () => Promise.reject(new Error('diverged')));
+  assert.match(await failed.catch(String), 'diverged');
+  assertRows(arena, data, range, (row) => row);
+});
+
+test('shuffle: messages stay within the limit of a round', async () => {
+  const { shuffleRoundBytes } = limits;
+  Object.assign(limits, { shuffleRoundBytes: 1024 });
+  let longest = 0;
+  const hosts = fakeWorlds(2).map((plain) => {
+    const allGather: typeof plain.allGather = (name, bytes) => {
+      longest = Math.max(longest, bytes.length);
+      return plain.allGather(name, bytes);
+    };
+    const [arena, first] = [createArena(plain.rank), 500 * plain.rank];
+    const data = placeSamples(arena, { rows: 1000, storage: 'f32' }, { first, last: first + 500 });
+    const world = { ...plain, allGather };
+    return withShuffledRows({ arena, world, data, seed }, () => Promise.resolve());
+  });
+  await Promise.all(hosts).finally(() => Object.assign(limits, { shuffleRoundBytes }));
+  assert.ok(longest > 0 && longest <= 1024, `${longest} bytes`);
+});
+
+test('shuffle: each part has rows from all over the file, each row once', () => {
+  const rows = 10_000;
+  const { findSource } = createRowPermutation(rows, seed);
+  const sources = Array.from({ length: rows }, (_, row) => findSource(row));
+  assert.is(new Set(sources).size, rows);
+  for (let part = 0; part < 10; part++) {
+    const lower = sources.slice(1000 * part, 1000 * (part + 1)).filter((row) => row < rows / 2);
+    // Four standard deviations of 1,000 fair draws.
+    assert.ok(Math.abs(lower.length - 500) < 4 * Math.sqrt(250), `${lower.length}`);
+  }
+});
+
+test.run();
