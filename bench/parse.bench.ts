@@ -52,6 +52,8 @@ function kernelCases(name: string, text: string): Case[] {
         value,
         0,
         0,
+        0,
+        0,
       );
     };
     if (run() !== 0) throw new Error(`${name}: the kernel refuses the text`);

@@ -2,12 +2,12 @@
 import { isMissing } from './cells';
 import { csr_sort_rows, csr_twice } from './convert';
 import {
-  BAD_INDEX, BAD_LABEL, BAD_NUMBER, HIGH_INDEX, INDEX_TWICE, LARGE_NUMBER, LOW_INDEX, NOTES,
+  BAD_INDEX, BAD_LABEL, BAD_NUMBER, EMPTY_FIELD, HIGH_INDEX, INDEX_TWICE, LARGE_NUMBER, LOW_INDEX, NOTES,
   NO_COLON, NO_LABEL, NO_ROOM, NUMBER, finish, isBlank, lineEnd, refuse, skipBlanks,
   skipLine,
 } from './codes';
 import { storeLabel } from './labels';
-import { fits, readNumber } from './number';
+import { fits, readNumber, subtractOffset } from './number';
 
 /** Bits of the state's `notes`: irregular input that was accepted. */
 const QUERIES: i32 = 1;
@@ -85,6 +85,21 @@ function secondPlace(p: usize, i: i32): usize {
   return p;
 }
 
+/** The value of index i in the valid line [p, end) minus `offset`. An absent entry is 0. */
+function shiftedValue(p: usize, end: usize, i: i32, offset: f64, state: usize): f32 {
+  for (const first = p; p < end && load<u8>(p) != COMMENT; p++) {
+    if (load<u8>(p) != COLON) continue;
+    let last = p;
+    while (last > first && isBlank(load<u8>(last - 1))) last--;
+    let at = last, found = 0;
+    for (let unit = 1; at > first && <u32>load<u8>(at - 1) - 48 <= 9; unit *= 10) found += unit * (<i32>load<u8>(--at) - 48);
+    if (found != i || at == last) continue;
+    const digits = skipBlanks(p + 1), behind = readNumber(digits, state);
+    return <f32>subtractOffset(load<f64>(state, NUMBER), offset, digits, behind);
+  }
+  return <f32>-offset;
+}
+
 /**
  * Parses the lines of [text, end). Entries of columns from index `columns` on are dropped and counted.
  *
@@ -95,11 +110,13 @@ function secondPlace(p: usize, i: i32): usize {
  *   rowStart    rows + 1
  *   queries     optional, rows × 2 u32: start and end of the group in `qid:group`, or 0 if the line has no qid
  *   exact       optional, rows × f64: the values of numeric labels before they are rounded
+ *   offsets     shifted × 2 f64: an index, and the offset to subtract from its values. Every row gets such an entry
  */
 export function parse_libsvm(
   text: usize, end: usize, state: usize, base: i32, columns: i32, indexMax: i32, rowsMax: i32,
   entriesMax: i32, labelsMax: i32, labelBytesMax: i32, labels: usize, labelling: i32, bare: i32,
   target: usize, rowStart: usize, index: usize, value: usize, queries: usize, exact: usize,
+  shifted: i32, offsets: usize,
 ): i32 {
   let p = text, line = 0, rows = 0, n = 0, dropped = 0, notes = 0;
   let lowest = i32.MAX_VALUE, highest = -1;
@@ -203,10 +220,18 @@ export function parse_libsvm(
       store<f32>(value + (<usize>n << 2), x);
       n++;
     }
-    const first = rowStart + (<usize>rows << 2);
+    const first = rowStart + (<usize>rows << 2), given = n;
+    for (let k = 0; k < shifted; k++) {
+      const pair = offsets + (<usize>k << 4), i = <i32>load<f64>(pair);
+      let entry = load<i32>(first);
+      while (entry < n && load<i32>(index + (<usize>entry << 2)) != i - shift) entry++;
+      if (entry == n && n++ >= entriesMax) return refuse(state, EMPTY_FIELD, start, line, i);
+      store<i32>(index + (<usize>entry << 2), i - shift);
+      store<f32>(value + (<usize>entry << 2), shiftedValue(start, p, i, load<f64>(pair, 8), state));
+    }
     store<i32>(first, n, 4);
-    if (!ascending) {
-      notes |= UNSORTED;
+    if (!ascending || n > given) {
+      if (!ascending) notes |= UNSORTED;
       if (csr_sort_rows(1, first, index, value) >= 0) {
         const from = load<i32>(first);
         const twice = csr_twice(n - from, index + (<usize>from << 2)) + shift;

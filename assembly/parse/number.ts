@@ -180,6 +180,26 @@ export function afterZero(p: usize): u32 {
   return rotr<u32>(<u32>load<u16>(p) - 0x3030, 8);
 }
 
+/**
+ * value − offset, where `value` was read from [at, end). Beyond 2^53 an f64 has lost the last digits of an integer, so
+ * the difference is taken from the digits, if they are at most 19. See also subtractOffset in src/data/cells/numbers.ts.
+ */
+export function subtractOffset(value: f64, offset: f64, at: usize, end: usize): f64 {
+  const size = abs(offset);
+  if (size < 9007199254740992.0 || size >= 1e19 || value != value) return value - offset;
+  const negative = load<u8>(at) == 45;
+  if (negative) at++;
+  if (negative != (offset < 0) || end - at > 19) return value - offset;
+  let digits: u64 = 0;
+  for (; at < end; at++) {
+    const d = <u32>load<u8>(at) - 48;
+    if (d > 9) return value - offset;
+    digits = digits * 10 + d;
+  }
+  const whole = <u64>size, difference = digits >= whole ? <f64>(digits - whole) : -<f64>(whole - digits);
+  return negative ? -difference : difference;
+}
+
 /** True if the value is a finite f32. */
 @inline
 export function fits(value: f32): bool {

@@ -14,7 +14,7 @@ import { eitherNumber, eitherSplit, splitMeasure, unitAt, unitEnd } from './meas
 import { hoursOf } from './times';
 import { storeLabel } from './labels';
 import { log64 } from '../math';
-import { fits, numberOf } from './number';
+import { fits, numberOf, subtractOffset } from './number';
 import { western, westernAt } from './western';
 import { text_bag, word_documents } from './words';
 
@@ -83,6 +83,8 @@ const NEEDED: i32 = 16;
 const DATED: i32 = 32;
 /** A date part is one-hot encoded. */
 const APART: i32 = 64;
+/** The f64 in field 20 is subtracted from a number or date. The statistics are those of the differences. */
+const SHIFTED: i32 = 128;
 const SKIP: i32 = 0;
 const AS_NUMBER: i32 = 1;
 const AS_TEXT: i32 = 2;
@@ -404,6 +406,7 @@ export function table_encode(
         }
         const filled = value == value;
         if (operation == AS_DATE) store<f64>(tally, value, DATE);
+        if ((flags & SHIFTED) != 0) value = subtractOffset(value, load<f64>(todo, 20), at, last);
         // Skips the row if a required cell has no value. An unknown text is kept: it may be a new class.
         if (!filled && (flags & NEEDED) != 0 && (missing || operation != AS_TEXT)) hasLabel = false;
         if (filled) {

@@ -18,6 +18,7 @@ import {
 } from '../data/table/schema.ts';
 import { cellOf, hasCell, namesIn, type Row } from './cells.ts';
 import { openWords } from './words.ts';
+import { subtractOffset } from '../data/cells/numbers.ts';
 
 /** Encodes a cell into the feature vector `x`. `since`: the start date, if the feature is a date difference. */
 type Write = (cell: Cell, x: Float32Array, since: Cell) => void;
@@ -33,6 +34,7 @@ type Texts = {
 function numberWriter(feature: NumericColumn, schema: Schema, { textOf, codes }: Texts): Write {
   const { kind, name, to, missing, part } = feature;
   const mean = ('mean' in feature ? feature.mean : undefined) ?? NaN;
+  const { offset } = feature as NumberColumn;
   const read = readerOf(feature, schema);
   const other = part?.of === 'days' && schema.features.find((own) => own.name === part.since);
   const readSince = other ? readerOf(other as NumberColumn, schema) : read;
@@ -47,6 +49,7 @@ function numberWriter(feature: NumericColumn, schema: Schema, { textOf, codes }:
     if (!isPlain || typeof cell !== 'number' || !Number.isFinite(cell)) {
       value = valueOf(cell, read) - (other ? valueOf(since, readSince) : 0);
     }
+    if (offset !== undefined) value = subtractOffset(value, offset, textOf(cell));
     const isFilled = !Number.isNaN(value);
     x[to] = isFilled ? value : mean;
     if (!isFilled && missing !== undefined) x[missing] = 1;

@@ -3,7 +3,7 @@ import { configError, SystemError } from '../base/errors.ts';
 import { dayText } from '../base/day-text.ts';
 import { softmax } from '../base/softmax.ts';
 import { findWeightColumn } from '../data/preprocessing.ts';
-import { predictsDates, type Schema } from '../data/table/schema.ts';
+import { predictsDates } from '../data/table/schema.ts';
 import { tensorsOf, type Tensors } from '../data/tensors.ts';
 import { decide } from '../judging/operating-point.ts';
 import { calibratedScores, uncalibrated } from '../models/linear/svm/calibrated.ts';
@@ -18,13 +18,13 @@ import {
 import { openRows } from './rows.ts';
 import type { OperatingPoint } from '../judging/wanted.ts';
 import { getLabelOffset } from '../models/contract/label-offset.ts';
+import { listOffsets, type WithOffsets } from '../data/offsets/saved.ts';
 
-type Facts = {
+type Facts = WithOffsets & {
   readonly classes: readonly string[];
   /** The classes as their original values (numbers, booleans), for models trained through the library. */
   readonly labels?: readonly Prediction[];
   readonly features: number;
-  readonly schema?: Schema;
   readonly operatingPoint?: OperatingPoint;
 };
 
@@ -35,7 +35,9 @@ type Open = (facts: never, tensors: Tensors) => Scorer;
 type Ends = (row: ArrayLike<number>, value: number) => readonly [low: number, high: number];
 type OpenEnds = (facts: never, tensors: Tensors) => Ends | undefined;
 
-function createReader({ schema, features }: Facts): (row: Given) => Float32Array | number[] {
+function createReader(facts: Facts): (row: Given) => Float32Array | number[] {
+  const { schema, features } = facts;
+  const offsets = listOffsets(facts);
   const isNamed = schema?.features.every(({ name }) => name !== '') === true;
   const read = isNamed && openRows(schema, features);
   return (row) => {
@@ -48,8 +50,10 @@ function createReader({ schema, features }: Facts): (row: Given) => Float32Array
     }
     const numbers = Array.from(row);
     const wrong = numbers.findIndex((x) => !Number.isFinite(x));
-    if (wrong < 0) return numbers;
-    throw configError(`row[${wrong}] must be a finite number`, row[wrong]);
+    if (wrong >= 0) throw configError(`row[${wrong}] must be a finite number`, row[wrong]);
+    for (const { column, offset } of offsets)
+      numbers[column] = Math.fround(numbers[column]! - offset);
+    return numbers;
   };
 }
 

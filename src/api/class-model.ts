@@ -59,9 +59,13 @@ export class ClassModel<L extends AnyLabel = Label> {
     return this.#predictor.weights;
   }
 
-  /** Intercepts: one for each class for mlr, a single one for logistic, none for a model without intercepts. */
-  get intercept(): Float32Array {
-    return this.#predictor.floats('intercept');
+  /** Intercepts: one for each class for mlr, a single one for logistic, none for a model without intercepts. Float64 if a column is far from zero. */
+  get intercept(): Float32Array | Float64Array {
+    const stored = this.#predictor.floats('intercept');
+    if (this.#predictor.offsets.length === 0) return stored;
+    return Float64Array.from(stored, (value, k) =>
+      this.#predictor.restoreIntercept(value, k, stored.length),
+    );
   }
 
   /** Names of the columns that the weights belong to: `age`, `city=Paris`. Empty after a training on rows of numbers. */

@@ -26,16 +26,17 @@ export type SparseCodingFitOptions = FitOptions & Settings<typeof sparseCoding>;
 export type PcaFitOptions = FitOptions & Settings<typeof pca>;
 
 /** Splits a flat array into rows of `columns` numbers, without copying. */
-function cut(values: Float32Array, columns: number): Float32Array[] {
-  return Array.from({ length: values.length / columns }, (_, i) =>
-    values.subarray(i * columns, (i + 1) * columns),
+function cut<Row extends Float32Array | Float64Array>(values: Row, columns: number): Row[] {
+  return Array.from(
+    { length: values.length / columns },
+    (_, i) => values.subarray(i * columns, (i + 1) * columns) as Row,
   );
 }
 
 /** Copies the numbers of each row out of the host's memory. */
 function rowsIn(found: Predictions): Float32Array[] {
   assert(found.kind === 'codes', 'the model turns rows into numbers');
-  return cut(found.values.slice(), found.columns);
+  return cut(found.values.slice() as Float32Array, found.columns);
 }
 
 /** A fitted model. It is plain data. */
@@ -68,10 +69,10 @@ export class FactorModel {
   }
 
   /**
-   * Approximately reconstructs rows from their codes, with a number for each of `columns`.
+   * Approximately reconstructs rows from their codes, with a number for each of `columns`. Float64 if a column is far from zero.
    * @throws ERR_CONFIG for a learned distance, which cannot be inverted
    */
-  async inverseTransform(codes: Numbers): Promise<Float32Array[]> {
+  async inverseTransform(codes: Numbers): Promise<(Float32Array | Float64Array)[]> {
     return this.#predictor.restore(codes);
   }
 

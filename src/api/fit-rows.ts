@@ -14,6 +14,7 @@ import { requestFrom, takeOut, type Fitted } from './fitted.ts';
 import { onGiven, type Given, type Placed } from './given.ts';
 import { labelFacts } from './labels.ts';
 import { warnOfUnits } from './units.ts';
+import { explainOrigin } from '../models/contract/origin.ts';
 
 export type Learner = Defined<Samples, OptionTable>;
 
@@ -110,6 +111,7 @@ export async function fitRows(
     coded: model.coded,
     group: model.groupBy?.(options),
     ...selectRowColumns(model, options),
+    needsOrigin: explainOrigin(model, options),
     ...(Array.isArray(given.targets) && { several: given.targets as readonly string[] }),
   };
   const terms = { ...how, ...('choose' in model && { again: { ...how, coded: true } }) };

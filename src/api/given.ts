@@ -25,6 +25,7 @@ import { threadsOfProgram } from './shared-hosts.ts';
 import { writeTable, type Table, type TableText } from './table-text.ts';
 import type { LoadedSamples } from '../data/load/sample-options.ts';
 import { placeExactLabels } from '../data/exact-labels.ts';
+import { chooseOffsets } from './matrix-offsets.ts';
 
 export type Given = {
   readonly X: Numbers | readonly AnyRow[];
@@ -113,13 +114,15 @@ function prepareNumbers({ X, y, targets: lists }: Given, { labels, like }: How):
   return { ...known, targets, classes };
 }
 
-function placeLabelled({ host: { arena } }: Session, prepared: Prepared, { labels }: How): Placed {
+function placeLabelled({ host: { arena } }: Session, prepared: Prepared, how: How): Placed {
+  const { labels } = how;
   const { X, targets, classes, notes, several } = prepared;
-  const read = { notes, warnings: [] };
+  const { offsets, warnings } = chooseOffsets(X, how);
+  const read = { notes, warnings };
   const isNumber = labels === 'number' && several === undefined;
   const none = isNumber ? new Float64Array(rowsOf(X)) : new Int32Array(rowsOf(X)).fill(-1);
   const names = isNumber ? [] : classes.map(String);
-  const data = placeMatrix(arena, X, targets ?? none, names);
+  const data = placeMatrix(arena, X, targets ?? none, { classes: names, offsets });
   if (several === undefined) {
     return { data: targets === undefined ? { ...data, unlabelled: true } : data, read, classes };
   }

@@ -12,6 +12,7 @@ import { patternsOf } from './fitting.ts';
 import type { Numbers } from './matrix.ts';
 import { Predictor } from './predictor.ts';
 import type { AnyRow } from './rows.ts';
+import { addOffsets } from '../data/offsets/saved.ts';
 
 export type KmeansFitOptions = FitOptions & Settings<typeof kmeans>;
 
@@ -28,9 +29,14 @@ export class KmeansModel {
     });
   }
 
-  /** Clusters × columns, row-major. */
-  get centres(): Float32Array {
-    return this.#predictor.floats('centres');
+  /** Clusters × columns, row-major. Float64 if a column is far from zero. */
+  get centres(): Float32Array | Float64Array {
+    const { fitted, offsets } = this.#predictor;
+    return addOffsets(
+      this.#predictor.floats('centres'),
+      fitted.facts['features'] as number,
+      offsets,
+    );
   }
 
   /** Names of the columns of `centres`: `age`, `city=Paris`. Empty if it was trained on rows of numbers. */

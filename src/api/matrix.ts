@@ -4,6 +4,8 @@ import type { SampleBlock, Samples } from '../data/dataset.ts';
 import { align } from '../memory/address.ts';
 import type { Arena } from '../memory/arena.ts';
 import { placeExactLabels } from '../data/exact-labels.ts';
+import type { ColumnOffset } from '../data/offsets/saved.ts';
+import { upTo } from '../data/lists.ts';
 
 /** n rows of d numbers. */
 export type Matrix = readonly ArrayLike<number>[];
@@ -54,6 +56,33 @@ export function takeRows(X: Numbers, rows: readonly number[]): Matrix | SparseMa
   return { columns: X.columns, rowStart, index: take(X.index), value: take(X.value) };
 }
 
+/** Reads single cells of X, before it is checked. `candidates`: the columns that may have a value in most rows. */
+export function openCells(X: Numbers) {
+  if (!isSparse(X)) {
+    const columns = columnsOf(X);
+    const readCell = (row: number, column: number) => {
+      const cell: unknown = isFlat(X) ? X.data[row * columns + column] : X[row]?.[column];
+      return typeof cell === 'number' ? cell : NaN;
+    };
+    return { candidates: upTo(columns), readCell };
+  }
+  const { rowStart, index, value } = X;
+  const listColumns = (row: number) =>
+    Array.prototype.slice.call(index, rowStart[row], rowStart[row + 1]) as number[];
+  const readCell = (row: number, column: number) => {
+    let [low = 0, high = 0] = [rowStart[row], rowStart[row + 1]];
+    while (low < high) {
+      const middle = Math.floor((low + high) / 2);
+      if (index[middle] === column) return value[middle] ?? NaN;
+      if (index[middle]! < column) low = middle + 1;
+      else high = middle;
+    }
+    return 0;
+  };
+  const candidates = [...new Set([...listColumns(0), ...listColumns(rowsOf(X) - 1)])];
+  return { candidates: candidates.sort((a, b) => a - b), readCell };
+}
+
 /** @throws ERR_CONFIG unless the rows have as many columns as the model */
 export function checkColumns(X: Numbers, columns: number): void {
   if (rowsOf(X) === 0 || columnsOf(X) === columns) return;
@@ -91,14 +120,16 @@ function checkDense(row: ArrayLike<number>, i: number, columns: number): void {
   }
 }
 
-function placeDense(arena: Arena, X: Matrix, columns: number) {
+function placeDense(arena: Arena, X: Matrix, columns: number, offsets: readonly ColumnOffset[]) {
   const rows = X.length;
   const stride = align(columns, 4);
   const x = arena.allocate(rows * stride * 4);
   arena.f32.fill(0, x / 4, x / 4 + rows * stride);
   X.forEach((row, i) => {
     checkDense(row, i, columns);
-    arena.f32.set(row, x / 4 + i * stride);
+    const first = x / 4 + i * stride;
+    arena.f32.set(row, first);
+    for (const { column, offset } of offsets) arena.f32[first + column] = row[column]! - offset;
   });
   return { storage: 'f32' as const, stride, nonzeros: 0, block: { x } };
 }
@@ -133,8 +164,28 @@ export function checkNumbers(X: Numbers): void {
   (isFlat(X) ? unflat(X) : X).forEach((row, i) => checkDense(row, i, columns));
 }
 
-function placeSparse(arena: Arena, X: SparseMatrix) {
-  checkSparse(X);
+/** X minus the offsets. A column with an offset gets an entry in every row, because an absent entry is 0. */
+function shiftSparse(X: SparseMatrix, offsets: readonly ColumnOffset[]): SparseMatrix {
+  const [rowStart, index, value]: [number[], number[], number[]] = [[0], [], []];
+  for (let row = 0; row < rowsOf(X); row++) {
+    const end = X.rowStart[row + 1]!;
+    for (let at = X.rowStart[row]!, next = 0; at < end || next < offsets.length;) {
+      const [given, shifted] = [
+        at < end ? X.index[at]! : Infinity,
+        offsets[next]?.column ?? Infinity,
+      ];
+      index.push(Math.min(given, shifted));
+      const cell = given <= shifted ? X.value[at++]! : 0;
+      value.push(shifted <= given ? cell - offsets[next++]!.offset : cell);
+    }
+    rowStart.push(index.length);
+  }
+  return { columns: X.columns, rowStart, index, value };
+}
+
+function placeSparse(arena: Arena, given: SparseMatrix, offsets: readonly ColumnOffset[]) {
+  checkSparse(given);
+  const X = offsets.length === 0 ? given : shiftSparse(given, offsets);
   const put = (cells: Int32Array | Float32Array, values: ArrayLike<number>): number => {
     const at = arena.allocate(Math.max(16, values.length * 4));
     cells.set(values, at / 4);
@@ -150,7 +201,10 @@ export function placeMatrix(
   arena: Arena,
   X: Numbers,
   targets: Int32Array | Float64Array,
-  classes: readonly string[],
+  {
+    classes,
+    offsets,
+  }: { readonly classes: readonly string[]; readonly offsets: readonly ColumnOffset[] },
 ): Samples {
   const rows = rowsOf(X);
   const columns = columnsOf(X);
@@ -161,8 +215,8 @@ export function placeMatrix(
   const target = arena.allocate(rows * 4);
   (isNumber ? arena.f32 : arena.i32).set(targets, target / 4);
   const { block, ...shape } = isSparse(X)
-    ? placeSparse(arena, X)
-    : placeDense(arena, isFlat(X) ? unflat(X) : X, columns);
+    ? placeSparse(arena, X, offsets)
+    : placeDense(arena, isFlat(X) ? unflat(X) : X, columns, offsets);
   const { nonzeros } = shape;
   const empty: SampleBlock = { rows, nonzeros, target, x: 0, rowStart: 0, index: 0, value: 0 };
   return {
@@ -177,5 +231,6 @@ export function placeMatrix(
     ...shape,
     columnNames: [],
     blocks: [{ ...empty, ...block, ...(isNumber && { exact: placeExactLabels(arena, targets) }) }],
+    ...(offsets.length > 0 && { columnOffsets: offsets }),
   };
 }

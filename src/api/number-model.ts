@@ -64,7 +64,9 @@ export class NumberModel {
   get intercept(): number {
     const { facts } = this.#predictor.fitted;
     const intercept = facts['intercept'] as number;
-    return typeof intercept === 'number' ? intercept + getLabelOffset(facts) : intercept;
+    return typeof intercept === 'number'
+      ? this.#predictor.restoreIntercept(intercept) + getLabelOffset(facts)
+      : intercept;
   }
 
   /** The λ of a lasso or an elastic net. */

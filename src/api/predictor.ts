@@ -9,7 +9,7 @@ import type { Labelling, Samples } from '../data/dataset.ts';
 import { predictsDates, type Schema } from '../data/table/schema.ts';
 import { evaluateModel, predictRows, type Evaluation } from '../models/contract/evaluate.ts';
 import type { Model, Session, TrainedModel } from '../models/contract/model.ts';
-import type { Predictions } from '../models/contract/predictions.ts';
+import { restoreUnits, type Predictions } from '../models/contract/predictions.ts';
 import { explainModel } from '../models/explain/explain.ts';
 import type { Explanation } from '../models/explain/explanation.ts';
 import { predictionOptions, type FitOptions } from './estimator.ts';
@@ -21,6 +21,7 @@ import type { Numbers } from './matrix.ts';
 import { isEmpty, isRows } from './rows.ts';
 import { checkOf, type RowChecks } from './strict.ts';
 import { extractPreprocessing } from '../data/preprocessing.ts';
+import { listOffsets, restoreIntercept, type ColumnOffset } from '../data/offsets/saved.ts';
 
 /** Copies predictions of all rows out of the host's memory. */
 type Read<T> = (found: Predictions) => T[] | Promise<T[]>;
@@ -78,6 +79,18 @@ export class Predictor<P> {
     const { facts } = this.fitted;
     const isLinear = 'intercept' in facts && facts['kernel'] === undefined;
     return isLinear ? this.floats('weights') : new Float32Array(0);
+  }
+
+  /** What the training subtracted from the columns that are far from zero. */
+  get offsets(): readonly ColumnOffset[] {
+    return listOffsets(this.fitted.facts);
+  }
+
+  /** Converts the stored intercept of one of `outputs` outputs to the intercept for the columns as given. */
+  restoreIntercept(stored: number, output = 0, outputs = 1): number {
+    const { weights } = this;
+    if (weights.length === 0) return stored;
+    return restoreIntercept(stored, this.offsets, (column) => weights[column * outputs + output]!);
   }
 
   /** The model's float tensor of this name, or an empty array. */
@@ -153,7 +166,9 @@ export class Predictor<P> {
     const like = { storage: 'f32', columns, base: 0, classes: [], scale: 1 } as const;
     const asked = { job: 'predict', options: this.#options } as const;
     return onGiven(asked, { X: codes }, { labels: 'none', like }, async (session, { data }) =>
-      this.#kind.read(await restore(session, putIn(session.host, fitted), data)),
+      this.#kind.read(
+        restoreUnits(await restore(session, putIn(session.host, fitted), data), fitted.facts),
+      ),
     );
   }
 

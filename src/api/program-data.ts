@@ -43,7 +43,7 @@ type Placed = {
 
 type Destination = {
   readonly session: Session;
-  readonly model: Pick<Model<never>, 'input' | 'labels' | 'readsFiles'>;
+  readonly model: Pick<Model<never>, 'input' | 'labels' | 'readsFiles' | 'needsOrigin'>;
 };
 
 function readFile({ session, model }: Destination, path: string, { target, known }: Asked) {
@@ -51,7 +51,12 @@ function readFile({ session, model }: Destination, path: string, { target, known
   if (target !== undefined && typeof target !== 'string') {
     throw configError('target must be the name of a column of the file', typeof target);
   }
-  const common = { host, input: { label: target ?? 'last' }, labels: model.labels };
+  const common = {
+    host,
+    input: { label: target ?? 'last' },
+    labels: model.labels,
+    needsOrigin: model.needsOrigin,
+  };
   const quiet = { signal, onEvent: () => undefined };
   return withRemote([path], quiet, (rename, hooks) => {
     const paths = [rename(path)];
@@ -71,8 +76,8 @@ async function placeTable(
   { target: y, known, compared }: Asked,
 ): Promise<Placed> {
   const like = known && extractPreprocessing('samples', known.fitted);
-  const { labels = 'class' } = model;
-  const placed = await placeGiven(session, { X, y }, { labels, like, compared });
+  const { labels = 'class', needsOrigin } = model;
+  const placed = await placeGiven(session, { X, y }, { labels, like, compared, needsOrigin });
   const { data, read, classes } = placed;
   const isClass = like === undefined && labels === 'class' && y !== undefined;
   return { data, read, ...(isClass && { labels: classes }) };

@@ -2,10 +2,11 @@
 import { cellOf, isNumbers, isUnknown, type Row } from '../anywhere/cells.ts';
 import { openRows } from '../anywhere/rows.ts';
 import { configError } from '../base/errors.ts';
-import { cellName, ownColumns, type FeatureColumn, type Schema } from '../data/table/schema.ts';
+import { cellName, ownColumns, type FeatureColumn } from '../data/table/schema.ts';
 import { isUnreadable } from './strict.ts';
 import { contentsOf } from './fitted.ts';
 import type { Seen } from '../models/explain/fields.ts';
+import { listOffsets, type WithOffsets } from '../data/offsets/saved.ts';
 
 type JsonType = 'array' | 'boolean' | 'null' | 'number' | 'object' | 'string';
 
@@ -22,9 +23,8 @@ export type JsonSchema = {
   readonly maxItems?: number;
 };
 
-type Facts = {
+type Facts = WithOffsets & {
   readonly features: number;
-  readonly schema?: Schema;
   readonly seen?: Seen;
 };
 
@@ -115,10 +115,13 @@ function isBeyond({ least, most }: Seen, column: number, x: number): boolean {
  * the model may be wrong.
  */
 export function unusualCells(model: object, row: object): readonly string[] {
-  const { features, schema, seen } = factsOf(model);
+  const facts = factsOf(model);
+  const { features, schema, seen } = facts;
   if (isNumbers(row)) {
+    const shifted = Array.from(row);
+    for (const { column, offset } of listOffsets(facts)) shifted[column]! -= offset;
     const columns = Array.from({ length: features }, (_, column) => column);
-    return columns.filter((at) => seen && isBeyond(seen, at, row[at]!)).map(String);
+    return columns.filter((at) => seen && isBeyond(seen, at, shifted[at]!)).map(String);
   }
   if (schema?.named !== true) throw configError('the row must be a list of numbers', row);
   const numbers = openRows(schema, features)(row as Row);

@@ -58,7 +58,7 @@ export function checkTarget(y: unknown): void {
 
 export type RowsOptions = Pick<
   SamplesOptions,
-  'table' | 'coded' | 'group' | 'rowColumns' | 'weightRules' | 'compared' | 'like'
+  'table' | 'coded' | 'group' | 'rowColumns' | 'weightRules' | 'needsOrigin' | 'compared' | 'like'
 > & {
   readonly labels: Labelling;
   /** Names of the columns to predict, if there are several. */

@@ -15,6 +15,7 @@ import type { LoadedPart } from './rows/loaded.ts';
 import type { Schema } from './table/schema.ts';
 import type { SpillFile } from './spill/places.ts';
 import { upTo } from './lists.ts';
+import type { ColumnOffset } from './offsets/saved.ts';
 
 export type Storage = 'u8' | 'f32' | 'csr';
 
@@ -158,6 +159,8 @@ export type Samples = LabelScaling & {
   readonly image?: ImageShape;
   /** Columns of the training file. Later files are read with the same schema. */
   readonly schema?: Schema;
+  /** For data without a schema: what was subtracted from the columns that are far from zero. */
+  readonly columnOffsets?: readonly ColumnOffset[];
   /** For a training set: the predicted column, and the reason for its choice. */
   readonly label?: LabelChoice;
   /** Set if several columns are predicted; `labels` is then 'none'. A file to test or predict may lack some of them. */

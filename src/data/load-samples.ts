@@ -16,6 +16,8 @@ import type { IdxArrays } from './tasks.ts';
 import { sumOf } from './lists.ts';
 import { clearWeightColumn } from './rows/columns.ts';
 import { tellIdle } from './open/look.ts';
+import { checkOffsetFormat, findLostDigits, subtractsOffsets } from './load/rounded-formats.ts';
+import { listOffsets } from './offsets/saved.ts';
 
 export type { Host, Watch } from './load/session.ts';
 
@@ -61,11 +63,16 @@ async function arraysIn(
   paths: readonly string[],
   { format = 'idx', like }: SamplesOptions,
 ): Promise<IdxArrays | undefined> {
-  if (format !== 'idx' || like?.schema !== undefined) return undefined;
-  if (like !== undefined) return 'all';
-  const [, labels] = paths;
-  if (labels === undefined || paths.length !== 2) return 'images';
-  return isVector(await files.fetched(labels, HEAD_BYTES)) ? 'all' : 'images';
+  if (format !== 'idx') return undefined;
+  const isTable = like?.schema !== undefined || like?.columnOffsets !== undefined;
+  if (like !== undefined && !isTable) return 'all';
+  const [data = '', labels = ''] = paths;
+  const hasLabels = paths.length === 2 && isVector(await files.fetched(labels, HEAD_BYTES));
+  if (!hasLabels) return isTable ? undefined : 'images';
+  if (isTable) return 'tables';
+  // idx has 32-bit floats: columns that need an offset must stay a table.
+  const { hasFarColumn } = await import('./open/tables/far-array.ts');
+  return hasFarColumn(await files.fetched(data)) ? 'tables' : 'all';
 }
 
 /** Image files listed in a table; undefined for other data. Only rank 0 reads the table; other ranks get []. */
@@ -124,8 +131,10 @@ export async function samplesIn(
   paths: readonly string[],
   options: SamplesOptions,
 ): Promise<LoadedSamples> {
-  const samples = await readSamples(session, paths, options);
   const { like, rowColumns = {} } = options;
+  const read = await readSamples(session, paths, options);
+  const columnOffsets = like === undefined || read.schema !== undefined ? [] : listOffsets(like);
+  const samples = columnOffsets.length > 0 ? { ...read, columnOffsets } : read;
   const [option] = Object.keys(rowColumns);
   if (samples.format === 'images' && option !== undefined) {
     const rule = `--${option} must name a column of the data, and ${paths[0]} has images`;
@@ -165,15 +174,20 @@ async function readSamples(
   session.expect(sumOf(probes, ({ bytes }) => bytes));
   checkGroup(first, options);
   checkHousing(first, first.format, options);
+  checkOffsetFormat(first, options);
   tellOthers(session, first, options);
   if (first.format === 'images') return loadImages(session, paths, options);
   const load = await loaders[first.format as keyof typeof loaders]();
   const complete = withTexts(options, first);
-  if (options.rowColumns === undefined || compared) {
-    return clearWeightColumn(session.arena, await load(session, probes, complete), like);
-  }
-  const { loadWithRowColumns } = await import('./load/weighted-files.ts');
-  return loadWithRowColumns(session, { load, probes, options: complete });
+  const samples =
+    options.rowColumns === undefined || compared
+      ? await clearWeightColumn(session.arena, await load(session, probes, complete), like)
+      : await (
+          await import('./load/weighted-files.ts')
+        ).loadWithRowColumns(session, { load, probes, options: complete });
+  if (subtractsOffsets(first) || like !== undefined) return samples;
+  const lost = findLostDigits(session.arena, samples, first.path);
+  return { ...samples, warnings: [...samples.warnings, ...lost] };
 }
 
 /**

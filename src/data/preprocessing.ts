@@ -12,6 +12,7 @@ type Variants = {
     | 'classes'
     | 'scale'
     | 'schema'
+    | 'columnOffsets'
     | 'image'
     | 'weightColumn'
     | 'labelOffset'

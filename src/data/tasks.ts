@@ -91,9 +91,10 @@ export const CONTROL_BYTES = 16;
 
 /**
  * Which NumPy arrays become idx files. `images`: only arrays with three or more dimensions; the others become tables.
- * `all`: every array, as when the labels are in a separate file.
+ * `all`: every array, as when the labels are in a separate file. `tables`: none, and a separate file of labels
+ * becomes a table of one column.
  */
-export type IdxArrays = 'images' | 'all';
+export type IdxArrays = 'images' | 'all' | 'tables';
 
 /** Finds the format of a file from its first bytes. The optional fields are hints from options and training data. */
 export type ProbeTask = FileForm & {

@@ -21,6 +21,7 @@ import type { ConvertJob, JobDone, JobHooks } from './job.ts';
 import { openModel } from './saved-model.ts';
 import { withHost } from './housing.ts';
 import { getLabelOffset } from '../models/contract/label-offset.ts';
+import { listOffsets } from '../data/offsets/saved.ts';
 
 declare const PERPETUUM_VERSION: string;
 
@@ -59,12 +60,23 @@ function treesText(arena: Arena, trained: TrainedModel, from: string): string {
   return writeXgboost(facts, values);
 }
 
+/** The distance between neighbouring 32-bit floats near a number. */
+const measureSpacing = (near: number) =>
+  Number((2 ** (Math.floor(Math.log2(Math.abs(near))) - 23)).toPrecision(3));
+
 /** The warning for a format whose predictions are f32, which cannot hold all digits of labels near `offset`. */
 function describeRounding(path: string, offset: number): string {
-  const spacing = 2 ** (Math.floor(Math.log2(Math.abs(offset))) - 23);
-  const rule = `${path} predicts 32-bit floats, which are ${Number(spacing.toPrecision(2))} apart near ${offset}`;
+  const rule = `${path} predicts 32-bit floats, which are ${measureSpacing(offset)} apart near ${offset}`;
   return `${rule}; FILE.onnx keeps all digits`;
 }
+
+/** Warnings for XGBoost and PyTorch, which subtract no offsets: they round a column as it is given. */
+const describeRoundedColumns = (facts: TrainedModel['facts']): string[] =>
+  listOffsets(facts).map(({ column, offset }) => {
+    const name = (facts['columnNames'] as readonly string[])[column] ?? `column ${column}`;
+    const rule = `${name} is near ${offset}, where 32-bit floats are ${measureSpacing(offset)} apart`;
+    return `${rule}: this format rounds it, so predictions may differ; FILE.onnx keeps the digits`;
+  });
 
 /** Writes a saved model for other programs: as ONNX, trees for XGBoost, or a network for PyTorch. */
 async function writeOther(
@@ -84,6 +96,7 @@ async function writeOther(
     await writeWhole(to, to, [content]);
     return model;
   };
+  if (!isOnnx) for (const text of describeRoundedColumns(facts)) onEvent({ kind: 'warning', text });
   if (!isOnnx && !to.endsWith('.safetensors')) return write(treesText(arena, trained, from));
   if (!isNet && !isOnnx) {
     const rule = `${from} must hold a model of dnn or cnn for FILE.safetensors`;

@@ -74,6 +74,7 @@ export type Reading = Pick<
   | 'group'
   | 'rowColumns'
   | 'weightRules'
+  | 'needsOrigin'
   | 'several'
 > &
   Pick<RatingsOptions, 'values' | 'repeated' | 'everyLine'> & {

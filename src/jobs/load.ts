@@ -70,6 +70,7 @@ function asBegun(typedJob: TrainJob, begun: Begun | undefined): TrainJob {
     ...typedJob,
     ...(begun?.from !== undefined && { warmStart: begun.from }),
     ...(begun?.legacyWeights && { legacyWeights: true as const }),
+    ...(begun?.hasOffsets === false && { needsOrigin: 'the checkpoint was begun without offsets' }),
   };
   // Library calls have no `typed` list, so every option with a value counts as given.
   const isGiven = (name: string) => typed?.includes(name) ?? job.options[name] !== undefined;

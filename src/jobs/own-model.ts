@@ -180,6 +180,7 @@ export function programModel({ remarks, input, ...own }: Opened): Model<Dataset>
     name: nameOf(own),
     summary: `a program of your own, for ${input === 'corpus' ? 'documents' : input}`,
     input,
+    needsOrigin: 'a program of your own gets the numbers as they are',
     ...(labels !== undefined && { labels }),
     whole: program.spread !== true || input === 'ratings',
     spreads: (data, given) => hasCachedTable(own, data, given),

@@ -7,7 +7,7 @@ import { writeFailure } from '../data/written/failure.ts';
 import { makeFolder, writeWhole } from '../data/written/file.ts';
 import { predictRows, evaluateModel, type Drawn } from '../models/contract/evaluate.ts';
 import type { Codes, Model, Session, TrainedModel } from '../models/contract/model.ts';
-import type { CodePredictions } from '../models/contract/predictions.ts';
+import { restoreUnits, type CodePredictions } from '../models/contract/predictions.ts';
 import { requireOne } from '../models/contract/targets.ts';
 import { loadModels } from '../models/registry.ts';
 import { readFiles, withModel, type AppliedModel } from './applied-model.ts';
@@ -258,7 +258,7 @@ async function restoreRows(
   const found = await (await codesOf(applied)).restore(session, trained, data);
   const { columnNames, base } = trained.facts as Pick<Samples, 'columnNames' | 'base'>;
   const names = Array.from({ length: found.columns }, (_, j) => columnNames[j] ?? `${j + base}`);
-  return { ...found, names };
+  return { ...restoreUnits(found, trained.facts), names };
 }
 
 /** Warns if a spreadsheet would not open the output file as the user expects. */

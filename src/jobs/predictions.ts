@@ -47,9 +47,15 @@ type Table = {
   /** Names of the columns with probabilities, or with the numbers of a code; empty if there are none. */
   readonly classes: readonly string[];
   readonly probabilities: (row: number) => readonly number[];
+  /** Significant digits of these numbers; by default those of a probability. */
+  readonly places?: number;
 };
 
 const digits = { probability: 6, share: 4, f32: 6, f64: 9 } as const;
+
+/** Reconstructed rows are float64 if they have an offset, and then need its digits. */
+const countCodeDigits = ({ values }: CodePredictions) =>
+  values instanceof Float32Array ? digits.f32 : 15;
 
 const rounded = (value: number, places: number) => Number(value.toPrecision(places));
 
@@ -96,6 +102,7 @@ function tableOf(predictions: OnePrediction): Table {
         beside: [],
         classes: names ?? Array.from({ length: columns }, (_, i) => `${name}${i}`),
         probabilities: (row) => codeOf(predictions, row),
+        places: countCodeDigits(predictions),
       };
     }
     case 'topics': {
@@ -147,7 +154,7 @@ function* plainLines(predictions: OnePrediction): Generator<string> {
     case 'codes': {
       for (let row = 0; row * predictions.columns < predictions.values.length; row++) {
         const code = codeOf(predictions, row);
-        yield code.map((value) => rounded(value, digits.f32)).join(' ');
+        yield code.map((value) => rounded(value, countCodeDigits(predictions))).join(' ');
       }
       return;
     }
@@ -187,13 +194,21 @@ type Columns = {
 };
 
 /** Columns for the prediction, the extra columns, and one for each probability. */
-function columnsOfOne({ rows, name, value, classes, probabilities, beside }: Table): Columns {
+function columnsOfOne({
+  rows,
+  name,
+  value,
+  classes,
+  probabilities,
+  beside,
+  places = digits.probability,
+}: Table): Columns {
   const names = [...(name === undefined ? [] : [name]), ...beside.map((column) => column.name)];
   return {
     rows,
     columns: [...names, ...classes],
     cells(row) {
-      const shares = probabilities(row).map((share) => rounded(share, digits.probability));
+      const shares = probabilities(row).map((share) => rounded(share, places));
       const first = name === undefined ? [] : [value(row)];
       return [...first, ...beside.map(({ of }) => of(row)), ...shares];
     },
@@ -309,10 +324,10 @@ function* jsonLines(predictions: OnePrediction, names: RowNames | undefined): Ge
   const [ids, keys] = [own.map(member), classes.map(member)];
   for (let row = 0; row < rows; row++) {
     const members = (names?.of(row) ?? []).map((id, i) => `${ids[i]}${JSON.stringify(id)}`);
-    if (name === undefined) {
-      const code = probabilities(row).map((x) => rounded(x, digits.f32));
+    if (predictions.kind === 'codes') {
+      const code = probabilities(row).map((x) => rounded(x, countCodeDigits(predictions)));
       members.push(member('code') + JSON.stringify(code));
-    } else members.push(member(name) + JSON.stringify(value(row)));
+    } else members.push(member(name!) + JSON.stringify(value(row)));
     for (const column of beside) {
       members.push(member(column.name) + JSON.stringify(column.of(row)));
     }

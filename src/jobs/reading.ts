@@ -19,6 +19,7 @@ import { readValidation } from './validation.ts';
 import type { JobHooks, TrainJob } from './job.ts';
 import { housingOf, testHousing } from './memory/training.ts';
 import { validationFiles } from './job-files.ts';
+import { explainOrigin } from '../models/contract/origin.ts';
 
 export type Trainable = LooseModel &
   Pick<Model<Samples>, 'evaluate' | 'predict'> & {
@@ -98,6 +99,7 @@ export async function readFor(host: JobHost, model: LooseModel, asked: Asked): P
     ...(job.legacyWeights && { weightRules: { ...model.weightRules, legacy: true } }),
     whole: model.whole,
     ids: model.ids,
+    needsOrigin: job.needsOrigin ?? explainOrigin(model, job.options),
     ...(job.spill !== undefined && { spill: { directory: job.spill } }),
     ...(housing !== undefined && {
       housing,

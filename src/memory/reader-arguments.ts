@@ -1,6 +1,6 @@
 // Names and arguments of the kernels that read files. The build writes this file from assembly/parse/.
 export const readerArguments = {
-  parse_libsvm: ['text', 'end', 'state', 'base', 'columns', 'indexMax', 'rowsMax', 'entriesMax', 'labelsMax', 'labelBytesMax', 'labels', 'labelling', 'bare', 'target', 'rowStart', 'index', 'value', 'queries', 'exact'],
+  parse_libsvm: ['text', 'end', 'state', 'base', 'columns', 'indexMax', 'rowsMax', 'entriesMax', 'labelsMax', 'labelBytesMax', 'labels', 'labelling', 'bare', 'target', 'rowStart', 'index', 'value', 'queries', 'exact', 'shifted', 'offsets'],
   parse_ratings: ['text', 'end', 'state', 'separator', 'fields', 'least', 'userMax', 'itemMax', 'countMax', 'after', 'entriesMax', 'labelsMax', 'labelBytesMax', 'labels', 'user', 'item', 'value'],
   parse_named_ratings: ['text', 'end', 'state', 'delimiter', 'comment', 'fields', 'userField', 'itemField', 'valueField', 'timeField', 'lenient', 'marks', 'rowsMax', 'users', 'items', 'user', 'item', 'value', 'times'],
   pairs_count: ['block', 'cursors'],

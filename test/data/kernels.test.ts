@@ -195,6 +195,8 @@ function run(kernels: Kernels, which: number, end: number, room: number): number
       d,
       0,
       0,
+      0,
+      0,
     );
   }
   if (which === 1) {

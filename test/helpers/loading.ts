@@ -13,6 +13,7 @@ import { chooseVariant, compileKernels } from '../../src/memory/kernels.ts';
 import { planLayout } from '../../src/memory/layout.ts';
 import type { LoadedSamples, SamplesOptions } from '../../src/data/load/sample-options.ts';
 import type { RatingsOptions } from '../../src/data/load/rating-options.ts';
+import { listOffsets } from '../../src/data/offsets/saved.ts';
 
 export type TestHost = {
   readonly arena: Arena;
@@ -75,6 +76,9 @@ function denseRow({ arena }: TestHost, samples: LoadedSamples, x: number, r: num
   const from = storage === 'u8' ? x + r * stride : x / 4 + r * stride;
   const row = [...(storage === 'u8' ? arena.u8 : arena.f32).subarray(from, from + stride)];
   if (row.slice(columns).some((padding) => padding !== 0)) throw new Error('padding is not zero');
+  // Tests compare with the numbers of the file.
+  for (const { column, offset } of listOffsets(samples))
+    row[column] = Math.fround(row[column]! + offset);
   return row.slice(0, columns).map((value) => value * scale);
 }
 

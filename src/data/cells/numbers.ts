@@ -76,3 +76,9 @@ export function measureOf(text: string, decimal: Decimal, unit: string | undefin
   const isKnown = own === '' ? rest !== text || error !== undefined : own === unit;
   return isKnown ? eitherNumber((first?.[2] ?? number).trim(), decimal) : NaN;
 }
+
+/** value − offset, where `value` was read from `text`. Exact for integers of 19 digits, like assembly/parse/number.ts. */
+export const subtractOffset = (value: number, offset: number, text: string): number =>
+  Math.abs(offset) >= 2 ** 53 && /^-?\d{1,19}$/.test(text) && !Number.isNaN(value)
+    ? Number(BigInt(text) - BigInt(offset))
+    : value - offset;

@@ -45,6 +45,8 @@ export type SamplesOptions = Watch &
      */
     readonly rowColumns?: Readonly<Record<string, string>> | undefined;
     readonly weightRules?: WeightRules | undefined;
+    /** Why the model allows no column offsets (../offsets). A column far from zero then gets a warning instead. */
+    readonly needsOrigin?: string | undefined;
     /** The training set, when loading data for a trained model. */
     readonly like?: Preprocessing<'samples'> | undefined;
     /** Decides where rows of libsvm and tables are stored; in memory when absent. */

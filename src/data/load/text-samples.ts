@@ -11,6 +11,7 @@ import type { Session } from './session.ts';
 import { ownRows, parseShare } from './shares.ts';
 import type { LoadedSamples, SamplesOptions } from './sample-options.ts';
 import { mostOf, sumOf } from '../lists.ts';
+import { chooseIndexOffsets, placeIndexOffsets } from './libsvm-offsets.ts';
 
 /** Keeps only the sizes and addresses of a parsed block. */
 export const blockOf = ({
@@ -84,8 +85,10 @@ export async function loadLibsvm(
   const { like, labels = 'class', group } = options;
   const path = probes[0]?.path ?? '';
   requireStorage(path, true, options);
+  const { offsets, warnings } = chooseIndexOffsets(probes[0], options);
   const rules = {
     kind: 'libsvm' as const,
+    ...placeIndexOffsets(given.arena, offsets),
     base: like === undefined ? (-1 as const) : like.base === 0 ? (0 as const) : (1 as const),
     columns: like?.columns ?? limits.columnsMax + 1,
     labels,
@@ -110,8 +113,10 @@ export async function loadLibsvm(
     shifted.map(({ nonzeros: n, index: x }) => ({ op: 'i32_shift', n, delta: 1, x })),
   );
   const blocks = pieces.map(blockOf);
+  const columnOffsets = offsets.map(({ index, offset }) => ({ column: index - base, offset }));
   return {
     ...plainSamples,
+    ...(offsets.length > 0 && { columnOffsets }),
     format: 'libsvm',
     storage: 'csr',
     labels,
@@ -127,6 +132,7 @@ export async function loadLibsvm(
       ...libsvmNotes(parsed.notes, like === undefined),
       ...leftOut(parsed.dropped, columns),
       ...merged.warnings,
+      ...warnings,
     ],
   };
 }

@@ -20,7 +20,10 @@ function runLibsvm(lines: Lines, rules: LibsvmRules) {
   const place = outputs(lines.thread);
   // A row takes at least a digit and a line feed, and only the last row can extend past the chunk.
   const rowsMax = Math.min(bytes >> 1, (lines.task.source.chunkBytes >> 1) + 1);
-  const rows = sparseRows(place, rowsMax, bytes >> 2);
+  // A column with an offset has an entry in every row, even if the line lacks it.
+  const entries = (bytes >> 2) + rowsMax * rules.shifted;
+  const entriesMax = Math.min(entries, Math.max(bytes, limits.lineBytesMax) >> 2);
+  const rows = sparseRows(place, rowsMax, entriesMax);
   const groups = rules.queries ? place(rowsMax * 8) : 0;
   const own = { indexMax, labelling: LABELLINGS.indexOf(rules.labels), queries: groups };
   const exact = rules.labels === 'number' ? place(rowsMax * 8) : 0;

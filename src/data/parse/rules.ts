@@ -11,6 +11,9 @@ export type LibsvmRules = {
   readonly bare: boolean;
   /** Keep the `qid:` entries as ranking groups. */
   readonly queries: boolean;
+  /** Number of columns with an offset, and the address of their list: see assembly/parse/libsvm.ts. */
+  readonly shifted: number;
+  readonly offsets: number;
 };
 export type CsvRules = {
   readonly kind: 'csv';

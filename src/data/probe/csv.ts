@@ -15,6 +15,7 @@ import {
 } from './head.ts';
 import { someOf, where } from '../lists.ts';
 import { layerOf } from './layout.ts';
+import { sampleColumn } from '../offsets/fit.ts';
 
 /**
  * Makes column names unique by numbering the repeats, as pandas and R do: score, group, score.1. Empty names stay
@@ -50,9 +51,12 @@ function equalNames(headings: readonly string[], names: readonly string[]): stri
 /** Maximum fields per row. The parser's scratch must hold a chunk's rows plus one more, at 4 bytes per field. */
 const FIELDS_MAX = 1 << 21;
 
-/** Ambiguous numbers: 1.234 may mean 1234 in a semicolon-separated file, and -999 or 9999 may mean "missing". */
+/**
+ * Ambiguous numbers: 1.234 may mean 1234 in a semicolon-separated file, and -999 or 9999 may mean "missing".
+ * 16 digits or more may be a category.
+ */
 const THOUSANDS = /^[+-]?[1-9]\d{0,2}(\.\d{3})+$/;
-const MISSING_CODE = /^(-9{2,}|9{4,})(\.0+)?$/;
+const CODE = /^(-9{2,}|9{4,}|\d{16,})(\.0+)?$/;
 
 /** Minimum number of rows to call a column ascending; fewer may ascend by chance. */
 const RISING_ROWS = 20;
@@ -68,17 +72,28 @@ const areRising = (cells: readonly string[]) =>
   cells.length >= RISING_ROWS &&
   cells.every((cell, i) => /^\d+$/.test(cell) && (i === 0 || Number(cell) > Number(cells[i - 1])));
 
+/** The columns of numbers that may be far from zero. Other cells, such as missing ones, are skipped. */
+function findNarrow(columns: readonly (readonly string[])[], texts: ReadonlySet<number>) {
+  return columns.flatMap((all, field) => {
+    const cells = texts.has(field) ? all.filter(isNumber) : all;
+    const range = cells.length > 0 && sampleColumn(cells.length, (row) => Number(cells[row]));
+    return range ? [{ field, ...range }] : [];
+  });
+}
+
 /** Checks the first rows for signs that the table is not just plain numbers. */
 function firstFacts({ rows, columns, delimiter }: Dialect) {
   const all = columnsOf(rows, columns);
   const has = (test: RegExp) => rows.some((row) => row.some((cell) => test.test(cell)));
   const texts = where(all, (cells) => !cells.every(isPlain));
   const others = new Set(texts.filter((at) => !all[at]!.every(isNumber)));
+  const narrow = findNarrow(all, others);
   return {
     texts,
+    ...(narrow.length > 0 && { narrow }),
     rising: where(all, areRising),
     measured: where(all, (cells, at) => !others.has(at) && areMeasured(cells)),
-    ...((has(MISSING_CODE) || (delimiter === ';' && has(THOUSANDS))) && { unclear: true as const }),
+    ...((has(CODE) || (delimiter === ';' && has(THOUSANDS))) && { unclear: true as const }),
   };
 }
 

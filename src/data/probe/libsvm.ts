@@ -1,7 +1,9 @@
 // Detects libsvm from its first lines: `label index:value …`, with optional spaces around the colons.
 import { quoted } from '../parse/codes.ts';
 import { isMoment } from './cells.ts';
-import { headLines, type Head, type HeadLine } from './head.ts';
+import { firstAndLast, headLines, type Head, type HeadLine } from './head.ts';
+import { fitOffset, sampleColumn } from '../offsets/fit.ts';
+import type { FieldRange } from './shapes.ts';
 
 const LOOKED_AT = 1000;
 const SHOWN = 2000;
@@ -75,10 +77,42 @@ export function libsvmEvidence(head: Head): string | null | undefined {
   return `${pairs} of its first ${kinds.length} lines have index:value`;
 }
 
-export function libsvmShape(head: Head) {
+/** Lines at each end of a file that offsets are fitted to. */
+const FITTED_LINES = 100;
+
+/** The values of a line, by index. */
+function readEntries(line: HeadLine): ReadonlyMap<number, number> {
+  const pairs = line.text.replace(/#.*/, '').matchAll(/(?:^|\s)(\d+)\s*:\s*(\S+)/g);
+  return new Map(Array.from(pairs, ([, index, value]) => [Number(index), Number(value)]));
+}
+
+/** The indices whose values need an offset, judging by the first and the last lines. */
+function findFar(head: Head, dataAt: number): readonly FieldRange[] {
+  const seen = head.whole || head.tail ? firstAndLast(head, dataAt) : wordLines(head, FITTED_LINES);
+  const all = seen.filter(({ text }) => /^[^#]*\d\s*:/.test(text));
+  const lines = all.filter((_, i) => i < FITTED_LINES || i >= all.length - FITTED_LINES);
+  const parsed: ReadonlyMap<number, number>[] = [];
+  const entriesAt = (row: number) => (parsed[row] ??= readEntries(lines[row]!));
+  if (lines.length === 0) return [];
+  const indices = new Set([...entriesAt(0).keys(), ...entriesAt(lines.length - 1).keys()]);
+  return [...indices]
+    .sort((a, b) => a - b)
+    .flatMap((field) => {
+      const range = sampleColumn(lines.length, (row) => entriesAt(row).get(field) ?? 0);
+      return range && fitOffset(range) !== undefined ? [{ field, ...range }] : [];
+    });
+}
+
+function findBeginning(head: Head) {
   const sizes = sizesOf(head);
   if (sizes === undefined) return { dataAt: head.mark, dataLine: 1 };
   const text = quoted(sizes.text.trim());
   const note = `${head.path}:${sizes.number}: the line of sizes ${text} is passed over`;
   return { dataAt: sizes.next, dataLine: sizes.number + 1, notes: [note] };
+}
+
+export function libsvmShape(head: Head) {
+  const beginning = findBeginning(head);
+  const far = findFar(head, beginning.dataAt);
+  return { ...beginning, ...(far.length > 0 && { far }) };
 }

@@ -22,6 +22,9 @@ export type FileForm = {
   readonly header?: boolean | undefined;
 };
 
+/** The range of a column's values in the lines that a probe has seen, without outliers. */
+export type FieldRange = Readonly<Record<'field' | 'least' | 'largest', number>>;
+
 export type CsvShape = {
   readonly kind: 'csv';
   /** The delimiter's byte value; 32 stands for any run of blanks. */
@@ -42,6 +45,8 @@ export type CsvShape = {
   readonly rising?: readonly number[];
   /** Columns with fractional numbers: measurements rather than classes. */
   readonly measured?: readonly number[];
+  /** Columns whose first numbers are close together and far from zero: they may need an offset. */
+  readonly narrow?: readonly FieldRange[];
   /** Some of the first cells are ambiguous numbers: 1.234 between semicolons, or codes such as -999. */
   readonly unclear?: true;
   /** Warnings about guesses, each with the option that overrides it. */
@@ -118,6 +123,8 @@ export type Probe = {
   readonly isTexts?: boolean;
   /** Notes on ignored parts of the first lines. */
   readonly notes?: readonly string[];
+  /** libsvm: the indices whose values need an offset. */
+  readonly far?: readonly FieldRange[];
   readonly dataAt: number;
   /** 1-based number of the line that begins at dataAt. */
   readonly dataLine: number;

@@ -11,7 +11,8 @@ import { areParts } from './judge.ts';
 import { loadTable, SCHEMA_COLUMNS } from './load.ts';
 import { hasOddLast } from './odd-rows.ts';
 import { columnsByPlace, plainColumns, plainLabel } from './plain.ts';
-import { shapeOf } from './profile.ts';
+import { profile, shapeOf } from './profile.ts';
+import { findFarRange } from './offsets.ts';
 
 /**
  * True if the classes look wrong: free texts, dates, split names, or a single class. Another column may then be the
@@ -35,6 +36,14 @@ async function needsCloserLook(
 
 const withoutSchema = ({ schema: _, ...samples }: LoadedSamples): LoadedSamples => samples;
 
+/** True if a feature of a training set needs an offset. The cells are examined only if the first rows suggest it. */
+async function hasFarColumn(session: Session, probes: Probes, label: number): Promise<boolean> {
+  const shape = shapeOf(probes[0]);
+  if (!shape.narrow?.some(({ field }) => field !== label)) return false;
+  const columns = await profile(session, probes, { asTexts: [], distinctMax: 0, codes: [] });
+  return columns.some((column) => column.at !== label && findFarRange(column, shape) !== undefined);
+}
+
 /** A table of plain numbers, in one pass; undefined if it needs the full examination. */
 async function loadPlain(session: Session, probes: Probes, given: SamplesOptions) {
   const [first] = probes;
@@ -46,6 +55,8 @@ async function loadPlain(session: Session, probes: Probes, given: SamplesOptions
   const options = isMeasured ? { ...given, labels: 'number' as const } : given;
   const mark = session.arena.mark();
   try {
+    if (options.like === undefined && (await hasFarColumn(session, probes, label)))
+      return undefined;
     const samples = await loadTable(session, probes, options, plainColumns(first, label, options));
     if (samples.columns > SCHEMA_COLUMNS) return withoutSchema(samples);
     if (!(await needsCloserLook(session, samples, options))) return samples;

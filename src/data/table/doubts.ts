@@ -31,10 +31,12 @@ export function tallied(
     if (tallies === undefined) continue;
     const { numbers, unread } = tallies;
     for (const [record, own] of all) {
+      // The range is in the units of the file. The sum is that of the stored values.
+      const offset = 'offset' in own.feature ? own.feature.offset : 0;
       own.sum += numbers[4 * record]!;
       own.count += numbers[4 * record + 1]!;
-      own.least = Math.min(own.least, numbers[4 * record + 2]!);
-      own.largest = Math.max(own.largest, numbers[4 * record + 3]!);
+      own.least = Math.min(own.least, numbers[4 * record + 2]! + offset);
+      own.largest = Math.max(own.largest, numbers[4 * record + 3]! + offset);
     }
     for (const more of unread) {
       const own = all.get(more.record);

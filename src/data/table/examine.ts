@@ -18,6 +18,8 @@ import { withoutTotals, type Profiled } from './odd-rows.ts';
 import { mayHaveParts, TEXTS } from './parts.ts';
 import { profile, shapeOf } from './profile.ts';
 import { isProse } from './reasons.ts';
+import { areLongCodes, mayHaveLongCodes } from './offsets.ts';
+import { where } from '../lists.ts';
 
 type ColumnTypes = {
   /** The type of each column, by index. */
@@ -96,6 +98,13 @@ function judgeCategories(
   throw new SystemError('ERR_DATA', `${path}: ${rule}; --drop leaves it out`);
 }
 
+/** Recurring codes that are too long for float64 are categories; undefined for other numbers. */
+function judgeLongCodes(column: ColumnFacts): Judgement | undefined {
+  const categories = [...column.texts.keys()].sort();
+  const areCodes = tooDistinct(column) === undefined && areLongCodes(categories);
+  return areCodes ? { kind: 'category', categories } : undefined;
+}
+
 /** If the only possible feature is a single text column, uses its words even without --text. */
 function takeOnlyText(
   columns: readonly ColumnFacts[],
@@ -134,9 +143,16 @@ export async function examine(
   const unlisted = [...types.judged].flatMap(([at, own]) =>
     !isPredicted(at) && own.kind === 'category' && own.categories === undefined ? [at] : [],
   );
-  if (unlisted.length > 0) {
+  const isFree = (at: number) =>
+    options.needsOrigin === undefined && !isPredicted(at) && uses.kindOf(at) === undefined;
+  const long = where(
+    profiled.columns,
+    (column, at) =>
+      isFree(at) && types.judged.get(at)?.kind === 'number' && mayHaveLongCodes(column),
+  );
+  if (unlisted.length + long.length > 0) {
     if ((table.categorical ?? []).length > 0) distinctMax = CATEGORIES_MAX;
-    profiled = await profileAll(unlisted);
+    profiled = await profileAll([...unlisted, ...long]);
     types = judgeColumns(profiled.columns, first, table, uses);
     for (const at of unlisted) {
       types.judged.set(
@@ -144,6 +160,8 @@ export async function examine(
         judgeCategories(profiled.columns[at]!, uses, distinctMax - 1, first.path),
       );
     }
+    for (const at of long)
+      types.judged.set(at, judgeLongCodes(profiled.columns[at]!) ?? types.judged.get(at)!);
   }
   const { columns } = profiled;
   const { judged, habits, notes } = types;

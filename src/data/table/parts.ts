@@ -57,7 +57,7 @@ const anyForm = { dayFirst: true, decimal: '.' } as const;
 export const numberedDay = (date: number): number => dateOf(String(date), anyForm);
 
 /** The first and the last date of a column as days since 1970, and whether some have a time of day. */
-function daysOf(column: ColumnFacts, form: CellForm) {
+export function daysOf(column: ColumnFacts, form: CellForm) {
   const { first, texts } = column;
   let days: readonly number[] = [];
   if (form.written) days = [...texts.keys()].map(readerOf(dateColumn(form), anyForm));

@@ -53,6 +53,7 @@ const isPlainFeature = (feature: FeatureColumn): boolean =>
   feature.kind === 'number' &&
   feature.part === undefined &&
   feature.missing === undefined &&
+  feature.offset === undefined &&
   // The plain-number kernel would misread 1.234, which means 1234 in a column with decimal commas.
   feature.form?.decimal !== ',';
 
@@ -93,6 +94,7 @@ export function plainColumns(probe: Probe, label: number, options: SamplesOption
   const placeAt = (at: number) => placeOf(columns[at]!);
   const positions = upTo(fields).filter((at) => at !== label);
   const featureFields = positions.slice(0, like?.columns);
+  const offsets = new Map(like?.columnOffsets?.map(({ column, offset }) => [column, { offset }]));
   const schema: Schema = like?.schema ?? {
     named: hasHeader,
     fields,
@@ -102,7 +104,14 @@ export function plainColumns(probe: Probe, label: number, options: SamplesOption
     label: label < 0 ? null : placeAt(label),
     features: featureFields.map((at, to) => {
       const mean = coded === false && { mean: 0 };
-      return { kind: 'number', ...placeAt(at), to, ...mean, form: { decimal: '.' } };
+      return {
+        kind: 'number',
+        ...placeAt(at),
+        to,
+        ...offsets.get(to),
+        ...mean,
+        form: { decimal: '.' },
+      };
     }),
   };
   const isLabelled = label >= 0 && labels !== 'none';
@@ -117,7 +126,9 @@ export function plainColumns(probe: Probe, label: number, options: SamplesOption
   const doubts = [
     `${surplus} columns beyond the training data's ${featureFields.length} were left out`,
   ];
-  return { schema, placing, notes: [], doubts: surplus > 0 ? doubts : [], plain: { label } };
+  // The plain-number kernel subtracts no offsets.
+  const plain = offsets.size === 0 && { plain: { label } };
+  return { schema, placing, notes: [], doubts: surplus > 0 ? doubts : [], ...plain };
 }
 
 /** The columns for a model without a schema, by position. @throws ERR_DATA for a file with too few columns */

@@ -163,7 +163,16 @@ export function buildSchema(
 }
 
 /** Bits of a plan: see assembly/parse/table.ts. */
-const flags = { recorded: 1, times: 2, minutes: 4, codes: 8, needed: 16, dated: 32, apart: 64 };
+const flags = {
+  recorded: 1,
+  times: 2,
+  minutes: 4,
+  codes: 8,
+  needed: 16,
+  dated: 32,
+  apart: 64,
+  shifted: 128,
+};
 /** Masks of allowed date formats: all except month-first, and all except day-first. */
 const DATES_DAY_FIRST = 895 - 8;
 const DATES_MONTH_FIRST = 895 - 4;
@@ -253,7 +262,10 @@ export function planCells(fields: number, placing: FilePlacing): Int32Array {
     else {
       const kind = feature.kind === 'date' ? operation.date : operation.number;
       const [form, bits] = formCells(feature.kind, feature.form ?? {});
-      set(field, [kind, feature.to, form, missing, bits | coded]);
+      const { offset } = feature;
+      const shifted = offset === undefined ? 0 : flags.shifted;
+      const offsetCells = new Int32Array(Float64Array.of(offset ?? 0).buffer);
+      set(field, [kind, feature.to, form, missing, bits | coded | shifted, ...offsetCells]);
     }
   }
   if (label !== undefined) {

@@ -68,6 +68,8 @@ export type NumberColumn = Place & {
   readonly kind: 'number' | 'date' | 'truth';
   /** For dates: the last date of the training data, in days since 1970. */
   readonly last?: number;
+  /** Subtracted from each value before it is rounded to 32 bits (../offsets). `mean` is that of the differences. */
+  readonly offset?: number;
   readonly mean?: number;
   readonly form?: CellForm;
 };

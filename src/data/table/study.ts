@@ -26,6 +26,7 @@ import { leftOutText } from './reasons.ts';
 import type { CellForm, Schema } from './schema.ts';
 import { allColumns, checkTargets, judgeTarget, widthsOf } from './targets.ts';
 import { learnWords, lexiconOf } from './vocabularies.ts';
+import { fitTableOffsets } from './offsets.ts';
 
 /** A table's schema, and how to read this file with it. */
 export type TableReading = {
@@ -127,7 +128,10 @@ export async function study(
   const labels = options.kindOf !== undefined && isMeasured(column) ? 'number' : wanted;
   const { words, lexicons } = await learnWords(session, probes, examined, table);
   const encoding = { words, missing: table.missing, coded, gaps: uses.roles };
-  const featuresOnly = buildSchema(first, examined, encoding);
+  const { schema: featuresOnly, warnings } = fitTableOffsets(
+    buildSchema(first, examined, encoding),
+    { columns, shape: shapeOf(first), roles: uses.roles, needsOrigin: options.needsOrigin },
+  );
   const schema = await judgeTargets(session, probes, examined, featuresOnly, options);
   const everyText = column !== undefined && uses.kindOf(column.at) === 'categorical';
   const label = column && labelPlan(column, labels, { habits, everyText, path: first.path });
@@ -145,7 +149,7 @@ export async function study(
     schema: { ...schema, label: schema.label && { ...schema.label, ...form }, ...missing },
     placing,
     notes: [...leftOutText(first.path, schema.leftOut, columns), ...examined.notes],
-    doubts: [...doubts, ...oddRowDoubts],
+    doubts: [...doubts, ...oddRowDoubts, ...inFile(first, warnings)],
   };
 }
 

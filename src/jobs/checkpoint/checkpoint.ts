@@ -56,6 +56,8 @@ export type Begun = {
   readonly defaults: Readonly<Record<string, unknown>>;
   /** See `TrainJob`. */
   readonly legacyWeights: boolean;
+  /** False if the training began in a version that subtracted no column offsets. */
+  readonly hasOffsets: boolean;
   /** The model to warm-start from, if the states were written by another version. */
   readonly from: string | undefined;
   /** Releases the lock on the folder. */
@@ -143,6 +145,9 @@ export function findStates(
     const [legacyWeights = false] = await talk.exchange(
       isOld && job.options['weights'] !== undefined,
     );
+    const [hasOffsets = true] = await talk.exchange(
+      own[0] === undefined || own[0].identity.offsets === true,
+    );
     const [first] = states;
     const isCut = first !== undefined && partitions === undefined;
     return {
@@ -151,6 +156,7 @@ export function findStates(
       identity: own[0]?.identity,
       defaults,
       legacyWeights,
+      hasOffsets,
       from: from ?? undefined,
       leave: () => lock?.release(),
     };

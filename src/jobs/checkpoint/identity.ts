@@ -28,6 +28,8 @@ export type Identity = {
   readonly named?: Hashes;
   /** Sample weights were taken out of the data when it was loaded. States of earlier versions lack this. */
   readonly weightsAtLoad?: true;
+  /** Set if columns far from zero may have offsets. A state without it goes on with the columns as they are. */
+  readonly offsets?: true;
 };
 
 /** Fields that do not affect the result, such as output paths, watchers and the number of threads. */
@@ -37,6 +39,7 @@ const aside: ReadonlySet<string> = new Set<keyof TrainJob>([
   'data',
   'heldBack',
   'legacyWeights',
+  'needsOrigin',
   'out',
   'outElse',
   'profiled',
@@ -80,6 +83,7 @@ export async function identityOf(
     job: plain(Object.fromEntries(own)) as Identity['job'],
     ...(job.typed && { given: job.typed }),
     ...(job.options['weights'] !== undefined && !job.legacyWeights && { weightsAtLoad: true }),
+    ...(job.needsOrigin === undefined && { offsets: true }),
     kernels,
     data: await contentOf([...job.data, ...validation]),
     program: await contentOf(isProgramPath(job.model) ? [job.model] : []),

@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
+import { listOffsets } from '../../data/offsets/saved.ts';
 
 /** Facts of the preprocessing that a reader of format 3 would ignore, and then predict wrongly. */
 const FORMAT_4_FACTS: readonly string[] = ['labelOffset', 'columnOffsets'];
@@ -13,14 +14,15 @@ function needsFormat4(facts: Facts): boolean {
   const targets = (facts['targets'] ?? []) as readonly { readonly facts: Facts }[];
   return (
     FORMAT_4_FACTS.some((name) => facts[name] !== undefined) ||
+    listOffsets(facts).length > 0 ||
     targets.some((target) => needsFormat4(target.facts))
   );
 }
 
 /**
  * Format version of the card. 1: readable by every version of the library. 2: models with several targets, and
- * neighbours stored as lists of entries. 3: models split into parts. 4: models with one of `FORMAT_4_FACTS`, in parts
- * or not. The library refuses formats that it does not know.
+ * neighbours stored as lists of entries. 3: models split into parts. 4: models with one of `FORMAT_4_FACTS` or with
+ * offsets in their schema, in parts or not. The library refuses formats that it does not know.
  */
 function versionOf({ facts, parts }: Pick<ModelCard, 'facts' | 'parts'>): number {
   if (needsFormat4(facts)) return 4;

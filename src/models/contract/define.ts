@@ -88,12 +88,13 @@ export const classFacts = ({ classes, wanted }: Pick<Samples, 'classes' | 'wante
 
 /** Facts about columns that all models of samples have. */
 export function columnFacts(data: Samples) {
-  const { columns, base, scale, storage, columnNames, image, weightColumn } = data;
+  const { columns, base, scale, storage, columnNames, image, weightColumn, columnOffsets } = data;
   const facts = { ...classFacts(data), features: columns, base, scale, storage, columnNames };
   return {
     ...facts,
     ...(image !== undefined && { image }),
     ...(weightColumn !== undefined && { weightColumn }),
+    ...(columnOffsets && { columnOffsets }),
   };
 }
 

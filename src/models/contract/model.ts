@@ -255,6 +255,8 @@ export type Model<Data extends Dataset> = {
   readonly coded?: SamplesOptions['coded'];
   /** Set if the model takes sample weights. */
   readonly weightRules?: SamplesOptions['weightRules'];
+  /** Why subtracting a constant from a column would change what the model means. Columns then get no offsets. */
+  readonly needsOrigin?: string;
   /** The model reads its files itself: its data consists of file names. */
   readonly readsFiles?: boolean;
   /** Every host holds all of the data, not only its own partitions. */

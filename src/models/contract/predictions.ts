@@ -3,6 +3,7 @@
 
 import { joined } from '../../base/joined.ts';
 import type { NumberLoss } from '../../judging/losses.ts';
+import { addOffsets, listOffsets, type WithOffsets } from '../../data/offsets/saved.ts';
 
 /** An additional column of the predictions, for output formats that have columns. */
 export type Beside = { readonly name: string; readonly of: (row: number) => string | number };
@@ -66,8 +67,15 @@ export type CodePredictions = {
   readonly columns: number;
   /** Names of all columns, in place of `name`. */
   readonly names?: readonly string[];
-  readonly values: Float32Array;
+  /** Float64 only for reconstructed rows of a model with column offsets. */
+  readonly values: Float32Array | Float64Array;
 };
+
+/** Converts reconstructed rows to the units of the data. `facts`: those of the model. */
+export const restoreUnits = (rows: CodePredictions, facts: WithOffsets): CodePredictions => ({
+  ...rows,
+  values: addOffsets(rows.values, rows.columns, listOffsets(facts)),
+});
 
 /** Predictions of several targets, by their names. */
 export type TargetPredictions = {

@@ -18,7 +18,7 @@ import type {
   RowExplained,
 } from './explanation.ts';
 import { describeFactors, vectorsOf } from './factors.ts';
-import { cellOf, short, subjectOf, type ColumnFacts, type Field } from './fields.ts';
+import { getOffset, cellOf, short, subjectOf, type ColumnFacts, type Field } from './fields.ts';
 import { openCurves, type Curves, type Explained } from './curves.ts';
 import { explainPredictions, notExplained } from './predicted.ts';
 import { rowAt, sampleRows } from './sample.ts';
@@ -169,7 +169,9 @@ async function columnsOf(
       ...effects,
       ...cost?.shown,
       ...(minor && cost?.isCertain !== true && { minor: true }),
-      curve,
+      curve: curve.map((point) =>
+        point.x === undefined ? point : { ...point, x: point.x + getOffset(field.feature) },
+      ),
       ...(rows && { rows: sharesAt(rows, field, curve) }),
     });
   }

@@ -3,6 +3,7 @@ import type { ImageShape } from '../../data/dataset.ts';
 import { dayText } from '../../base/day-text.ts';
 import { months } from '../../data/table/parts.ts';
 import type { FeatureColumn, Schema } from '../../data/table/schema.ts';
+import type { ColumnOffset } from '../../data/offsets/saved.ts';
 
 /** Statistics from the training of a linear model, for the regression target or for one class. */
 export type Estimate = {
@@ -23,6 +24,7 @@ export type ColumnFacts = {
   /** Number of the first column in its file. */
   readonly base: number;
   readonly schema?: Schema;
+  readonly columnOffsets?: readonly ColumnOffset[];
   readonly seen?: Seen;
   /** One estimate per class. Regression has a single one, and so do two classes (for the second class). */
   readonly estimates?: readonly Estimate[];
@@ -46,14 +48,20 @@ function columnsOf(feature: FeatureColumn): readonly number[] {
 
 /** `eachWord`: each word of a text is a field of its own. */
 export function fieldsOf(
-  { schema, columnNames, features, base }: Omit<ColumnFacts, 'classes'>,
+  { schema, columnOffsets, columnNames, features, base }: Omit<ColumnFacts, 'classes'>,
   eachWord: boolean,
 ): readonly Field[] {
   if (schema === undefined) {
-    return Array.from({ length: features }, (_, column) => ({
-      name: columnNames[column] ?? String(column + base),
-      columns: [column],
-    }));
+    const offsets = new Map(columnOffsets?.map(({ column, offset }) => [column, offset]));
+    return Array.from({ length: features }, (_, column): Field => {
+      const [name, offset] = [columnNames[column] ?? String(column + base), offsets.get(column)];
+      if (offset === undefined) return { name, columns: [column] };
+      return {
+        name,
+        columns: [column],
+        feature: { kind: 'number', name, at: column, to: column, offset },
+      };
+    });
   }
   return schema.features
     .filter(({ aside }) => aside !== true)
@@ -72,18 +80,34 @@ export function fieldsOf(
 
 export const short = (x: number, moreDigits = 0) => String(Number(x.toPrecision(4 + moreDigits)));
 
-/** Formats a column's value as the data file would write it. */
+/** What was subtracted from a feature's values; 0 for most. */
+export const getOffset = (feature: FeatureColumn | undefined): number =>
+  feature !== undefined && 'offset' in feature ? feature.offset : 0;
+
+/** Formats offset + x, with as many digits as x alone would get. */
+function formatSum(offset: number, x: number): string {
+  if (offset === 0) return short(x);
+  if (Math.abs(offset) >= 1e15) return String(BigInt(Math.round(offset)) + BigInt(Math.round(x)));
+  return String(Number((offset + Number(short(x))).toPrecision(15)));
+}
+
+/** Formats a difference of two values of a numeric column. */
+export const formatChange = (feature: FeatureColumn | undefined, change: number): string =>
+  valueText(feature?.kind === 'number' ? { ...feature, offset: 0 } : feature, change);
+
+/** Formats a column's stored value as the data file would write it. */
 export function valueText(feature: FeatureColumn | undefined, x: number): string {
   if (Number.isNaN(x)) return 'missing';
   const kind = feature?.kind;
   if (kind === 'code') return feature?.categories[x] ?? String(x);
   if (kind === 'truth') return x > 0.5 ? 'yes' : 'no';
-  if (kind === 'date') return dayText(x);
+  if (kind === 'date') return dayText(x + getOffset(feature));
   // For trees, months and hours are encoded as zero-based numbers.
   if (feature?.part?.of === 'month') return months[Math.round(x)] ?? short(x);
   if (feature?.part?.of === 'hour') return `${Math.round(x)}:00`;
   const unit = kind === 'number' ? feature?.form?.unit : undefined;
-  return unit === undefined ? short(x) : `${short(x)} ${unit}`;
+  const text = formatSum(getOffset(feature), x);
+  return unit === undefined ? text : `${text} ${unit}`;
 }
 
 /** Labels for the two values of a word column: absent and present. */

@@ -11,6 +11,7 @@ import { codeLayer, netIn, numbersOf, type NetFacts } from './stored.ts';
 import { tensor, writeFile } from '../onnx/file.ts';
 import { openGraph, type Graph } from '../onnx/graph.ts';
 import { describePrediction, writePrediction } from '../onnx/prediction.ts';
+import { openMatrix } from '../onnx/columns.ts';
 
 export type NetTensor = { readonly shape: readonly number[]; readonly values: Float32Array };
 
@@ -95,11 +96,15 @@ function finish(graph: Graph, facts: NetFacts, from: string): void {
 type Named = NetFacts & { readonly columnNames: readonly string[] };
 
 /** Writes the nodes of all layers; for an autoencoder only up to its code. */
-function writeLayers(graph: Graph, facts: NetFacts, find: (name: string) => NetTensor): void {
+function writeLayers(
+  graph: Graph,
+  facts: NetFacts,
+  { find, rows }: { readonly find: (name: string) => NetTensor; readonly rows: string },
+): void {
   const { node, constant } = graph;
   const code = facts.task === 'autoencoder' ? codeLayer(facts) : -1;
   const net = netIn(facts);
-  const centred = node('Sub', ['columns', constant(find('means').values)]);
+  const centred = node('Sub', [rows, constant(find('means').values)]);
   const columns = { name: node('Mul', [centred, constant(find('scales').values)]), isImage: false };
   const made: Value[] = [];
   for (const [l, number] of numbersOf(net).entries()) {
@@ -127,8 +132,9 @@ export function writeOnnx(
   version: string,
 ): Uint8Array {
   const graph = openGraph();
-  writeLayers(graph, facts, find);
-  const { features, classes, columnNames, task, hidden } = facts;
+  const { inputs, rows } = openMatrix(graph, facts);
+  writeLayers(graph, facts, { find, rows });
+  const { classes, columnNames, task, hidden } = facts;
   const output = {
     classification: tensor('probabilities', classes.length),
     regression: describePrediction(facts, 'prediction'),
@@ -137,7 +143,7 @@ export function writeOnnx(
   return writeFile(graph, {
     name: 'network',
     version,
-    inputs: [tensor('columns', features)],
+    inputs,
     outputs: [output],
     about: { classes, columns: columnNames },
   });

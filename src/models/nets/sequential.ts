@@ -12,8 +12,9 @@ import type { Layer, Net } from './network.ts';
 import { turnWeights, type NetTensor } from './onnx.ts';
 import { netIn, numbersOf, type NetFacts } from './stored.ts';
 import { getLabelOffset } from '../contract/label-offset.ts';
+import { listOffsets, type WithOffsets } from '../../data/offsets/saved.ts';
 
-type Find = (name: string) => NetTensor;
+type Find = (name: string) => { readonly values: NetTensor['values'] | Float64Array };
 
 const isWhole = ({ window, block }: Layer): boolean =>
   window === undefined ||
@@ -100,7 +101,13 @@ function unscaleResults(
   });
 }
 
-export function sequentialTensors(facts: NetFacts, find: Find): readonly NamedTensor[] {
+export function sequentialTensors(
+  facts: NetFacts & WithOffsets,
+  stored: Find,
+): readonly NamedTensor[] {
+  const means = Float64Array.from(stored('means').values);
+  for (const { column, offset } of listOffsets(facts)) means[column]! += offset;
+  const find: Find = (name) => (name === 'means' ? { values: means } : stored(name));
   const net = netIn(facts);
   const names = namesOf(net);
   return numbersOf(net).flatMap((number, l) => {

@@ -3,6 +3,7 @@
 //
 //   number, date, truth   float32; NaN: missing. Dates are days since 1970-01-01, truth values 0 or 1
 //   date with times       float64: float32 days are 2.8 minutes apart
+//   far from zero         float64: the graph subtracts the column's offset, and then rounds to float32
 //   category              text; "" or an unknown text: missing
 //
 // Weekday, month and hour of a date, and the days between two dates, are computed from the dates.
@@ -22,11 +23,13 @@ import {
 import { partOfDate } from './dates.ts';
 import { tensor } from './file.ts';
 import { types, type Graph } from './graph.ts';
+import { listOffsets, type ColumnOffset } from '../../data/offsets/saved.ts';
 
 export type ColumnFacts = {
   readonly features: number;
   readonly scale: number;
   readonly schema?: Schema;
+  readonly columnOffsets?: readonly ColumnOffset[];
 };
 
 export type Columns = {
@@ -49,6 +52,7 @@ const asNumbers = ({ cast }: Graph, from: string) => cast(from, types.single);
 
 /** True if a column's input is float64, because float32 would lose what the model reads from it. */
 function needsDouble(feature: FeatureColumn, { features }: Schema): boolean {
+  if ('offset' in feature) return true;
   if (feature.kind !== 'date') return false;
   const parts = features.flatMap(({ part }) => part ?? []);
   const derived = parts.filter(
@@ -72,12 +76,13 @@ const categoryOf = (
 
 function numberPieces(
   graph: Graph,
-  { name, to, mean, missing }: NumberColumn,
+  { name, to, offset, mean, missing }: NumberColumn,
   { codes, doubles }: Inputs,
 ): readonly Piece[] {
   const { node, constant } = graph;
   const isDouble = doubles.has(name);
-  let value = isDouble ? graph.cast(name, types.single) : name;
+  const shifted = offset === undefined ? name : node('Sub', [name, graph.doubles([offset])]);
+  let value = isDouble ? graph.cast(shifted, types.single) : name;
   for (const code of codes) {
     const isCode = node('Equal', [name, isDouble ? graph.doubles([code]) : constant([code])]);
     value = node('Where', [isCode, constant([NaN]), value]);
@@ -160,12 +165,27 @@ const takes = (feature: FeatureColumn, isDouble: boolean) => ({
   ...('form' in feature && feature.form?.unit !== undefined && { unit: feature.form.unit }),
 });
 
-export function openColumns(graph: Graph, { features, scale, schema }: ColumnFacts): Columns {
+/** A single input with all encoded columns. It is float64 if a column has an offset. */
+export function openMatrix(graph: Graph, facts: Omit<ColumnFacts, 'scale'>): Columns {
+  const [name, offsets] = ['columns', listOffsets(facts)];
+  const input = tensor(name, facts.features, offsets.length > 0 ? 'double' : 'single');
+  const columns = { names: [name], inputs: [input], about: [], rows: name };
+  if (offsets.length === 0) return columns;
+  const row = new Array<number>(facts.features).fill(0);
+  for (const { column, offset } of offsets) row[column] = offset;
+  return {
+    ...columns,
+    rows: graph.cast(graph.node('Sub', [name, graph.doubles(row)]), types.single),
+  };
+}
+
+export function openColumns(graph: Graph, facts: ColumnFacts): Columns {
+  const { scale, schema } = facts;
   const { node, constant } = graph;
   const scaled = (rows: string) => (scale === 1 ? rows : node('Mul', [rows, constant([scale])]));
   if (schema?.named !== true) {
-    const [name, inputs] = ['columns', [tensor('columns', features)]];
-    return { names: [name], inputs, about: [], rows: scaled(name) };
+    const matrix = openMatrix(graph, facts);
+    return { ...matrix, rows: scaled(matrix.rows) };
   }
   const given = ownColumns(schema.features).filter((feature) => feature.aside !== true);
   const codes = (schema.missingValues ?? []).map(Number).filter((code) => !Number.isNaN(code));

@@ -50,6 +50,8 @@ export const parse: Cases = {
         value: lab.room(4 * entriesMax),
         queries: 0,
         exact: 0,
+        shifted: 0,
+        offsets: 0,
       };
     },
   },

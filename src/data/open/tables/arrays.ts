@@ -18,7 +18,7 @@ export async function openArray(task: OpenTask, file: Bytes): Promise<Opened> {
     await withOutput(task, (output) => writeIdx(output, task.path, array, file));
     return { content: 'bytes', was: 'npy', notes: [] };
   }
-  if (shape.length === 1 && names.length === 0) {
+  if (shape.length === 1 && names.length === 0 && task.arrays !== 'tables') {
     throw refuse(task.path, { what: 'an array of one dimension', next: together });
   }
   await withOutput(task, (output) => {

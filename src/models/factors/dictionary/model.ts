@@ -116,6 +116,7 @@ const metricsOf = (
 
 export const sparseCoding = defineModel({
   name: 'sparse-coding',
+  needsOrigin: 'sparse-coding adds up its atoms from zero',
   summary: 'rows as sums of a few atoms out of many (dictionary learning)',
   formula: [
     'Σ_i w_i (½ ‖x_i − Dᵀ c_i‖² + λ Σ |c_i|)',

@@ -177,6 +177,7 @@ async function trainRows(session: Session, request: Request): Promise<Learnt> {
 
 export const nmf = defineModel({
   name: 'nmf',
+  needsOrigin: 'nmf adds up its parts from zero',
   summary: 'rows as sums of a few parts (non-negative factors)',
   formula: [
     'D(X, Y) + λ (α (Σ w + Σ h) + (1 − α)/2 (‖W‖² + ‖H‖²))',

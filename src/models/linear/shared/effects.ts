@@ -3,7 +3,7 @@ import { lastItem } from '../../../base/assert.ts';
 import type { FeatureColumn } from '../../../data/table/schema.ts';
 import { normalWidth } from '../../../judging/margins.ts';
 import type { Effects, Point } from '../../explain/explanation.ts';
-import { valueText, wordTexts, type Field } from '../../explain/fields.ts';
+import { formatChange, valueText, wordTexts, type Field } from '../../explain/fields.ts';
 import { momentsOf, puts, type Moments, type Opened } from './lines.ts';
 
 /** A power of ten near the standard deviation: a change that is neither tiny nor outside the data's range. */
@@ -32,7 +32,7 @@ function changeOf(feature: FeatureColumn | undefined, { mean, deviation }: Momen
   // A variance of mean × (1 − mean) indicates a column of 0 and 1.
   const isFlag = Math.abs(deviation ** 2 - mean * (1 - mean)) < 1e-4 * deviation ** 2;
   const size = isFlag ? 1 : Number(stepOf(deviation).toPrecision(1));
-  return [`${valueText(feature, size)} more`, size] as const;
+  return [`${formatChange(feature, size)} more`, size] as const;
 }
 
 /** The columns with the highest and the lowest weight. */

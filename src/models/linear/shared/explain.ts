@@ -17,6 +17,7 @@ import {
   type Moments,
   type Opened,
 } from './lines.ts';
+import { listOffsets } from '../../../data/offsets/saved.ts';
 
 /** A column hardly matters if it moves the score by less than this share of the most important one. */
 const minorShare = 0.1;
@@ -84,10 +85,13 @@ export function explainLines(
     const least = minorShare * most;
     return opened.seen !== undefined && gain * together <= least && Math.abs(adds) <= 2 * least;
   };
+  // The intercept is the score where the columns of the file are 0.
+  const origin = new Float64Array(facts.features);
+  for (const { column, offset } of listOffsets(facts)) origin[column] = -offset;
   return {
     what: lines.what,
     unit: lines.unit,
-    intercept: explained(scoresOf(lines, []), one),
+    intercept: explained(scoresOf(lines, origin), one),
     mean: opened.meanAfter(() => 0),
     fields,
     effectsOf(field) {

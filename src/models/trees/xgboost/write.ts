@@ -1,7 +1,7 @@
 // Converts a model of this library to XGBoost's JSON. Predictions are the same, except for rounding: XGBoost adds f32
 // numbers in another order.
 import { SystemError } from '../../../base/errors.ts';
-import type { Schema } from '../../../data/table/schema.ts';
+import { listOffsets, type WithOffsets } from '../../../data/offsets/saved.ts';
 import { floatsIn, type TreeValues } from '../one-row.ts';
 import { categoriesIn, treesIn, type Nodes } from '../nodes.ts';
 import type { TreesFacts } from '../stored.ts';
@@ -10,11 +10,11 @@ import type { JsonModel, JsonTree } from './json.ts';
 import { f32Max } from '../../../base/floats.ts';
 import { getLabelOffset } from '../../contract/label-offset.ts';
 
-type Facts = TreesFacts & {
-  readonly task?: string;
-  readonly columnNames: readonly string[];
-  readonly schema?: Schema;
-};
+type Facts = TreesFacts &
+  WithOffsets & {
+    readonly task?: string;
+    readonly columnNames: readonly string[];
+  };
 type Values = TreeValues & { readonly notes: Float32Array };
 
 const noParent = 2_147_483_647;
@@ -34,7 +34,14 @@ function categoriesOf(tree: Nodes, node: number): readonly number[] {
 function writeTree(
   tree: Nodes,
   notes: Float32Array,
-  { id, features, share }: Readonly<Record<'id' | 'features' | 'share', number>>,
+  {
+    id,
+    features,
+    share,
+    offsets,
+  }: Readonly<Record<'id' | 'features' | 'share', number>> & {
+    readonly offsets: ReadonlyMap<number, number>;
+  },
 ): JsonTree {
   const isLeaf = (node: number) => tree.column(node) < 0;
   const isSet = (node: number) => Number(!isLeaf(node) && tree.has(node, 'category'));
@@ -61,7 +68,8 @@ function writeTree(
     const value = tree.value(node);
     if (isLeaf(node)) return short(share * value);
     // An infinite threshold sends only missing values right. It is written as the largest f32.
-    return value < f32Max ? Math.min(short(neighbour(value, 1)), f32Max) : f32Max;
+    const threshold = Math.fround(value + (offsets.get(tree.column(node)) ?? 0));
+    return threshold < f32Max ? Math.min(short(neighbour(threshold, 1)), f32Max) : f32Max;
   };
   let from = 0;
   const segments = right.map(({ length }) => (from += length) - length);
@@ -100,7 +108,7 @@ function writeConstantTree(value: number, place: Readonly<Record<'id' | 'feature
   const nodes = Int32Array.of(-1, 0, 0, 0);
   floatsIn(nodes)[1] = value;
   const [leaf] = treesIn({ nodes, starts: Int32Array.of(0, 0, 1, 0), words: new Int32Array(0) }, 1);
-  return writeTree(leaf!, Float32Array.of(0, 1), { ...place, share: 1 });
+  return writeTree(leaf!, Float32Array.of(0, 1), { ...place, share: 1, offsets: new Map() });
 }
 
 type Objective = { readonly name: string } & Readonly<Record<string, unknown>>;
@@ -157,10 +165,11 @@ export function writeXgboost(facts: Facts, values: Values): string {
   const share = link === 'votes' ? 1 / trees : 1;
   const isCode = new Set(schema?.features.flatMap(({ kind, to }) => (kind === 'code' ? [to] : [])));
   const types = columnNames.map((_, column) => (isCode.has(column) ? 'c' : 'float'));
+  const offsets = new Map(listOffsets(facts).map((own) => [own.column, own.offset]));
   const [objective, first] = objectiveOf(facts);
   const written = treesIn(values, trees).map((tree, id) => {
     const notes = values.notes.subarray(2 * values.starts[2 * id]!);
-    return writeTree(tree, notes, { id, features, share });
+    return writeTree(tree, notes, { id, features, share, offsets });
   });
   const labelOffset = getLabelOffset(facts);
   if (labelOffset !== 0) written.push(writeConstantTree(labelOffset, { id: trees, features }));

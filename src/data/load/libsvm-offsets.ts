@@ -1,0 +1,46 @@
+// The column offsets (../offsets/fit.ts) of libsvm files: fitted from the first and last lines, applied by the kernel.
+import type { Arena } from '../../memory/arena.ts';
+import { describeLostDigits, fitOffset, losesDigits } from '../offsets/fit.ts';
+import { listOffsets } from '../offsets/saved.ts';
+import type { Probe } from '../probe/shapes.ts';
+import type { SamplesOptions } from './sample-options.ts';
+
+/** An offset for the entries with this index in the file. */
+type IndexOffset = { readonly index: number; readonly offset: number };
+
+/** The offsets to subtract: those of the model, or new ones for a training set. */
+export function chooseIndexOffsets(
+  probe: Probe | undefined,
+  { like, rowColumns = {}, needsOrigin }: SamplesOptions,
+): { readonly offsets: readonly IndexOffset[]; readonly warnings: readonly string[] } {
+  if (like !== undefined) {
+    const offsets = listOffsets(like).map(({ column, offset }) => ({
+      index: column + like.base,
+      offset,
+    }));
+    return { offsets, warnings: [] };
+  }
+  const roles = Object.values(rowColumns).map(Number);
+  const far = (probe?.far ?? []).filter(({ field }) => !roles.includes(field));
+  if (needsOrigin === undefined) {
+    const offsets = far.map((range) => ({ index: range.field, offset: fitOffset(range)! }));
+    return { offsets, warnings: [] };
+  }
+  const warnings = far
+    .filter(losesDigits)
+    .map((range) =>
+      describeLostDigits(`${probe?.path}: column ${range.field}`, range, needsOrigin),
+    );
+  return { offsets: [], warnings };
+}
+
+/** Copies the offsets into the arena, as `parse_libsvm` reads them. */
+export function placeIndexOffsets(arena: Arena, offsets: readonly IndexOffset[]) {
+  if (offsets.length === 0) return { shifted: 0, offsets: 0 };
+  const at = arena.allocate(16 * offsets.length);
+  arena.f64.set(
+    offsets.flatMap(({ index, offset }) => [index, offset]),
+    at / 8,
+  );
+  return { shifted: offsets.length, offsets: at };
+}

@@ -1,0 +1,50 @@
+// Column offsets (../offsets/fit.ts) and the formats whose readers subtract none: Matrix Market, idx and images.
+import { SystemError } from '../../base/errors.ts';
+import type { Arena } from '../../memory/arena.ts';
+import type { Samples } from '../dataset.ts';
+import { upTo } from '../lists.ts';
+import { describeLostDigits, fitOffset, losesDigits, sampleColumn } from '../offsets/fit.ts';
+import { listOffsets } from '../offsets/saved.ts';
+import type { Probe } from '../probe/shapes.ts';
+import type { SamplesOptions } from './sample-options.ts';
+
+export const subtractsOffsets = ({ format }: Probe): boolean =>
+  format === 'csv' || format === 'libsvm';
+
+/** @throws ERR_DATA if the model has offsets, and this file's reader cannot subtract them */
+export function checkOffsetFormat(probe: Probe, { like }: SamplesOptions): void {
+  const { path, format } = probe;
+  const [first] = like === undefined ? [] : listOffsets(like);
+  if (first === undefined || subtractsOffsets(probe)) return;
+  const rule = `${path}: the model has a column near ${first.offset}, which needs more than 32 bits`;
+  throw new SystemError('ERR_DATA', `${rule}; found ${format}: write the rows as CSV or libsvm`);
+}
+
+/** From this size on, a column that is constant as float32 has probably lost its variation. */
+const COARSE = 2 ** 24;
+
+/** Warns of the columns that are far from zero, judging by the rounded values of the first block. */
+export function findLostDigits(
+  { i32, f32 }: Arena,
+  { blocks: [block], storage, stride, columns, base, spill }: Samples,
+  path: string,
+): readonly string[] {
+  if (block === undefined || block.rows === 0 || storage === 'u8' || spill) return [];
+  const { rows, x, rowStart, index, value } = block;
+  const startAt = (row: number) => i32[rowStart / 4 + row]!;
+  const listColumns = (row: number) =>
+    i32.subarray(index / 4 + startAt(row), index / 4 + startAt(row + 1));
+  const readCell = (row: number, column: number) => {
+    if (storage === 'f32') return f32[x / 4 + row * stride + column]!;
+    const entry = listColumns(row).indexOf(column);
+    return entry < 0 ? 0 : f32[value / 4 + startAt(row) + entry]!;
+  };
+  const candidates = storage === 'f32' ? upTo(columns) : [...listColumns(0).subarray(0, 1000)];
+  return candidates.flatMap((column) => {
+    const range = sampleColumn(rows, (row) => readCell(row, column));
+    if (range === undefined || !losesDigits(range)) return [];
+    if (fitOffset(range) === undefined && Math.abs(range.least) < COARSE) return [];
+    const reason = 'only tables and libsvm are read with an offset';
+    return [describeLostDigits(`${path}: column ${column + base}`, range, reason)];
+  });
+}
