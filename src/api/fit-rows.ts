@@ -8,11 +8,12 @@ import { refuseNumbers } from '../models/contract/labels.ts';
 import type { Session } from '../models/contract/model.ts';
 import type { Metrics, ModelOptions, OptionTable } from '../models/contract/options.ts';
 import { selectRowColumns } from '../models/contract/row-columns.ts';
-import { withWanted } from '../jobs/wanted.ts';
+import { savedWanted, withWanted } from '../jobs/wanted.ts';
+import { extractPreprocessing } from '../data/preprocessing.ts';
 import { optionsOf, withDefaults, type FitOptions } from './estimator.ts';
-import { requestFrom, takeOut, type Fitted } from './fitted.ts';
+import { findWarmStart, requestFrom, takeOut, type Fitted } from './fitted.ts';
 import { onGiven, type Given, type Placed } from './given.ts';
-import { labelFacts } from './labels.ts';
+import { labelFacts, type AnyLabel } from './labels.ts';
 import { warnOfUnits } from './units.ts';
 import { explainOrigin } from '../models/contract/origin.ts';
 
@@ -88,13 +89,28 @@ async function learn(
   const { host } = session;
   const late = tellingTexts(host.arena, placed.data);
   const read = { ...placed.read, warnings: [...placed.read.warnings, ...late] };
-  const data = await withWanted(placed.data, { arena: host.arena });
+  const data = await withWanted(
+    placed.data,
+    { arena: host.arena },
+    savedWanted(findWarmStart(fit, model.name)),
+  );
   const reading = withRows(session, { input: { label: 'last' }, data });
   const validation = await validationFor(session, model, { fit, labels, options, data });
   const request = { ...requestFrom(host, fit), data, validation, options };
   const outcome = await model.train(reading, request);
   const scored = { ...outcome, metrics: { ...outcome.metrics, ...metrics } };
   return { ...takeOut(host, scored, { fit, options, read }), code: model };
+}
+
+/** A warm start standardizes if its model did. */
+function inheritScaling(saved: Fitted | undefined) {
+  return saved?.options['standardize'] === true ? { standardize: true } : {};
+}
+
+/** Classes of a warm start's model keep their types, also if the batch lacks them. */
+function keepLabelTypes(saved: Fitted | undefined, classes: readonly AnyLabel[]) {
+  const known = saved?.facts['labels'] as readonly AnyLabel[] | undefined;
+  return classes.map((label, k) => known?.[k] ?? label);
 }
 
 /** @throws ERR_CONFIG for invalid shapes or values, ERR_ABORTED when the signal fires */
@@ -104,8 +120,10 @@ export async function fitRows(
   given: Given,
   labels: Labelling,
 ): Promise<Fitted> {
-  const options = optionsOf(model, fit);
+  const saved = given.targets === undefined ? findWarmStart(fit, model.name) : undefined;
+  const options = optionsOf(model, { ...inheritScaling(saved), ...fit });
   const how = {
+    ...(saved && { like: extractPreprocessing('samples', saved), extend: true, compared: true }),
     labels,
     table: fit.table,
     coded: model.coded,
@@ -117,13 +135,15 @@ export async function fitRows(
   const terms = { ...how, ...('choose' in model && { again: { ...how, coded: true } }) };
   return onGiven({ job: 'fit', options: fit }, given, terms, async (session, placed) => {
     const { data, classes } = placed;
-    if (labels === 'class') checkTask(model, data);
-    warnOfUnits(model, fit, { arena: session.host.arena, data });
+    if (saved === undefined) {
+      if (labels === 'class') checkTask(model, data);
+      warnOfUnits(model, fit, { arena: session.host.arena, data });
+    }
     const learning =
       'choose' in model
         ? await chosenFor(session, model, { fit, options, placed })
         : { model, options, placed };
     const fitted = await learn(session, learning, { fit, labels });
-    return { ...fitted, facts: { ...fitted.facts, ...labelFacts(classes) } };
+    return { ...fitted, facts: { ...fitted.facts, ...labelFacts(keepLabelTypes(saved, classes)) } };
   });
 }

@@ -184,6 +184,12 @@ export function keepFitted(model: object, fitted: Fitted): Fitted {
 /** The contents of a model object; undefined for other objects. */
 export const contentsOf = (model: object): Fitted | undefined => contents.get(model);
 
+/** The `warmStart` model, if `model` can continue from it. Other ones are refused when the training begins. */
+export function findWarmStart({ warmStart }: FitOptions, model: string): Fitted | undefined {
+  const fitted = warmStart && contents.get(warmStart);
+  return fitted?.model === model && !('targets' in fitted.facts) ? fitted : undefined;
+}
+
 /** Copies the `warmStart` model, if there is one, into the host. */
 function firstModel(host: JobHost, { warmStart }: FitOptions): Pick<TrainRequest<never>, 'from'> {
   if (warmStart === undefined) return {};

@@ -11,6 +11,7 @@ import { cellName, decimalOf } from '../data/table/schema.ts';
 import type { Session } from '../models/contract/model.ts';
 import { onThreads, type FitOptions } from './estimator.ts';
 import {
+  appendLabels,
   checkLabel,
   isMissing,
   labelled,
@@ -93,12 +94,18 @@ function prepareTargets(
   return { X, targets: undefined, classes: [], notes, several };
 }
 
-function prepareNumbers({ X, y, targets: lists }: Given, { labels, like }: How): Prepared {
-  const matrix = X as Numbers;
+/** Gives sparse rows at least `columns` columns. */
+const padColumns = (X: Numbers, columns: number): Numbers =>
+  'rowStart' in X && X.columns < columns ? { ...X, columns } : X;
+
+function prepareNumbers({ X, y, targets: lists }: Given, { labels, like, extend }: How): Prepared {
+  const matrix = like && extend === true ? padColumns(X as Numbers, like.columns) : (X as Numbers);
   if (lists !== undefined && labels !== 'none') {
     return prepareTargets(matrix, lists as Readonly<Record<string, Labels>>, labels);
   }
-  if (like !== undefined) checkColumns(matrix, like.columns);
+  // The sparse rows of a warm start may add columns, unless the model's columns have names.
+  const canGrow = extend === true && 'rowStart' in matrix && like?.schema === undefined;
+  if (like !== undefined && !canGrow) checkColumns(matrix, like.columns);
   const classes = like?.classes ?? [];
   if (y === undefined || labels === 'none') {
     return { X: matrix, targets: undefined, classes, notes: [] };
@@ -109,9 +116,14 @@ function prepareNumbers({ X, y, targets: lists }: Given, { labels, like }: How):
   if (labels === 'number')
     return { ...known, targets: Float64Array.from(known.y, Number), classes };
   if (like === undefined) return { ...known, ...numberLabels(known.y) };
-  const number = new Map(like.classes.map((label, index) => [label, index]));
+  const names = extend === true ? appendLabels(like.classes, known.y) : like.classes;
+  const number = new Map(names.map((label, index) => [label, index]));
   const targets = Int32Array.from(known.y, (label) => number.get(String(label)) ?? -1);
-  return { ...known, targets, classes };
+  return {
+    ...known,
+    targets,
+    classes: extend === true ? typedClasses(names, Array.from(known.y)) : classes,
+  };
 }
 
 function placeLabelled({ host: { arena } }: Session, prepared: Prepared, how: How): Placed {

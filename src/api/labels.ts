@@ -66,6 +66,11 @@ function classesOf(y: Labels): AnyLabel[] {
   return distinct.sort((a, b) => (String(a) < String(b) ? -1 : 1));
 }
 
+/** The known classes, followed by the labels that are none of them. */
+export const appendLabels = (known: readonly string[], y: Labels): string[] => [
+  ...new Set([...known, ...classesOf(y).map(String)]),
+];
+
 /** Converts class names back to the types of the caller's labels. Files and tables store classes as strings. */
 export function typedClasses(
   classes: readonly string[],

@@ -14,6 +14,7 @@ import type { JobHost } from '../supervisor/host.ts';
 import { classOf } from './class-of.ts';
 import { onThreads, optionsOf, predictionOptions, type FitOptions } from './estimator.ts';
 import {
+  findWarmStart,
   keepFitted,
   onModel,
   saveFitted,
@@ -131,7 +132,9 @@ async function fitLda(fit: LdaFitOptions, texts: readonly string[]): Promise<Lda
   const options = optionsOf(lda, fit);
   const words = { stopWords, minDocuments, maxShare, minLength, phrases };
   return onThreads('fit', fit, texts, async (host, session, own) => {
-    const data = await placeTexts(host, own, { ...words, signal: session.signal });
+    const saved = findWarmStart(fit, lda.name);
+    const batch = saved && { like: extractPreprocessing('corpus', saved), extend: true };
+    const data = await placeTexts(host, own, { ...words, ...batch, signal: session.signal });
     const outcome = await lda.train(session, { ...requestFrom(host, fit), data, options });
     const topics = await topicsOf(session, outcome.trained);
     return new LdaModel(takeOut(host, outcome, { fit, options }), topics, fit);

@@ -5,11 +5,13 @@
 //     const best = await model.recommend('alice', { top: 5, exclude: ['Dune'] });
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
+import { extendRatings } from '../data/load/extend-ids.ts';
+import { extractPreprocessing } from '../data/preprocessing.ts';
 import { mergedNotes, mergePairs } from '../data/pairs.ts';
 import type { Metrics, Settings } from '../models/contract/options.ts';
 import { mf } from '../models/factors/mf/model.ts';
 import type { OwnRating, Session, TrainedModel } from '../models/contract/model.ts';
-import { sidesOf, type Id, type Ids, type Sides } from '../models/factors/mf/ids.ts';
+import { numbered, sidesOf, type Id, type Ids, type Sides } from '../models/factors/mf/ids.ts';
 import { rankHere } from '../models/factors/mf/rank-here.ts';
 import { itemsAlike, recommend } from '../models/factors/mf/recommend.ts';
 import { classOf } from './class-of.ts';
@@ -21,6 +23,7 @@ import {
   type FitOptions,
 } from './estimator.ts';
 import {
+  findWarmStart,
   floatsOf,
   keepFitted,
   lendTo,
@@ -70,6 +73,9 @@ export type ScoreOptions = {
 
 export type MfFitOptions = FitOptions & Settings<typeof mf>;
 
+/** The ids of each model, with the types that the caller gave them: tensors hold them as texts. */
+const idsOfModels = new WeakMap<Fitted, Sides>();
+
 /** A fitted factorization. It is plain data. */
 export class MfModel {
   readonly summary: FitSummary;
@@ -81,6 +87,7 @@ export class MfModel {
     this.summary = fitted.summary;
     this.#fitted = keepFitted(this, fitted);
     this.#sides = sides;
+    idsOfModels.set(fitted, sides);
     this.#options = predictionOptions(options);
   }
 
@@ -213,6 +220,18 @@ function ownRatings(ratings: readonly ItemRating[], items: Ids): OwnRating[] {
   });
 }
 
+/** Gives the ids of a warm start the types that they had in the saved model, or else in the batch. */
+function restoreIdTypes(all: Sides, saved: Sides, batch: Sides): Sides {
+  const restore = (side: keyof Sides): Ids => {
+    const ids = all[side].texts?.map((text) => {
+      const known = saved[side].rowOf(text) >= 0 ? saved[side] : batch[side];
+      return known.idOf(known.rowOf(text));
+    });
+    return ids ? numbered(ids) : all[side];
+  };
+  return { users: restore('users'), items: restore('items') };
+}
+
 /** @throws ERR_CONFIG for invalid ids or ratings, ERR_NOT_FINITE when training diverges */
 async function fitMf(params: MfFitOptions, ratings: Ratable): Promise<MfModel> {
   const options = optionsOf(mf, params);
@@ -228,10 +247,18 @@ async function fitMf(params: MfFitOptions, ratings: Ratable): Promise<MfModel> {
     host.arena.release(mark);
     const merged = found === 'refused' ? undefined : found.merged;
     if (merged) mergedNotes(merged, way).forEach((note) => session.say?.(note));
-    const data = { ...placed, ...merged, ...(events && { areEvents: true }) };
-    const outcome = await mf.train(session, { ...requestFrom(host, params), data, options });
+    const batch = { ...placed, ...merged, ...(events && { areEvents: true }) };
+    const request = requestFrom(host, params);
+    const saved = findWarmStart(params, mf.name);
+    const like = saved && extractPreprocessing('ratings', request.from!);
+    const data = like ? extendRatings(host.arena, batch, like) : batch;
+    const outcome = await mf.train(session, { ...request, data, options });
     const fitted = takeOut(host, outcome, { fit: params, options });
-    return new MfModel(fitted, sides, params);
+    return new MfModel(
+      fitted,
+      saved ? restoreIdTypes(sidesOf(fitted), idsOfModels.get(saved)!, sides) : sides,
+      params,
+    );
   });
 }
 

@@ -7,7 +7,11 @@ import { loadSamples } from '../data/load-samples.ts';
 import type { JobHost } from '../supervisor/host.ts';
 import { rowsOf, type Matrix, type Numbers } from './matrix.ts';
 import { inTermsOfRows, readTable, type TableText } from './table-text.ts';
-import type { LoadedSamples, SamplesOptions } from '../data/load/sample-options.ts';
+import {
+  isForTraining,
+  type LoadedSamples,
+  type SamplesOptions,
+} from '../data/load/sample-options.ts';
 import type { Preprocessing } from '../data/preprocessing.ts';
 
 /** Any object with a field for each column, including interface types. Not an array: that is a row of numbers. */
@@ -58,7 +62,15 @@ export function checkTarget(y: unknown): void {
 
 export type RowsOptions = Pick<
   SamplesOptions,
-  'table' | 'coded' | 'group' | 'rowColumns' | 'weightRules' | 'needsOrigin' | 'compared' | 'like'
+  | 'table'
+  | 'coded'
+  | 'group'
+  | 'rowColumns'
+  | 'weightRules'
+  | 'needsOrigin'
+  | 'compared'
+  | 'like'
+  | 'extend'
 > & {
   readonly labels: Labelling;
   /** Names of the columns to predict, if there are several. */
@@ -81,7 +93,7 @@ export function placeRows(
 ): Promise<LoadedSamples> {
   return readTable(host, text, async (path, given, reader) => {
     const form = { format: 'csv', delimiter: ',', header: true } as const;
-    const label = how.like === undefined ? target : undefined;
+    const label = isForTraining(how) ? target : undefined;
     const options = { ...how, ...given, ...form, signal, label };
     const placed = await loadSamples([path], options, reader);
     const said = (text: string) => inTermsOfRows(text).replace(`${path}: `, '');

@@ -11,6 +11,8 @@ import { gatherTexts, TEXTS } from './open/look.ts';
 import { classFolder } from './open/parts.ts';
 import { isFolder, namedFiles, type NamedFile } from './open/paths.ts';
 import { isPipe } from './open/pipe.ts';
+import { extendClasses } from './load/classes.ts';
+import { freeBytes } from './spill/places.ts';
 import { probeFiles, requireFormat } from './load/files.ts';
 import { withSession, type Host, type Session } from './load/session.ts';
 import type { CsvShape, Format, Probes } from './probe/shapes.ts';
@@ -104,7 +106,12 @@ async function inputOf(
     return areFiles ? gatherFiles(session, paths, options) : paths;
   });
   // When predicting, every line is read, including lines below the table.
-  const ask = { format, delimiter, header, everyLine: like !== undefined };
+  const ask = {
+    format,
+    delimiter,
+    header,
+    everyLine: like !== undefined && options.extend !== true,
+  };
   const probes = await probeFiles(session, lines, { ...ask, purpose: 'corpus' });
   const [first] = probes;
   requireFormat(first.format, FORMATS, 'corpora');
@@ -128,14 +135,47 @@ function labelColumnOf(input: Input, options: CorpusOptions): Pick<Corpus, 'labe
   return at < 0 ? {} : { labelColumn: { name: names[at] ?? '', at, columns } };
 }
 
+/** Reads the batch of a warm start on its own terms, and appends its new words and classes to the saved ones. */
+async function extendCorpus(
+  session: Session,
+  paths: readonly string[],
+  { like, ...given }: CorpusOptions,
+): Promise<Preprocessing<'corpus'>> {
+  const saved = like!;
+  const { arena, spill } = session;
+  const input = await inputOf(session, paths, { ...given, like });
+  const [probe] = input.probes;
+  const at = probe.format === 'csv' ? documentColumns(probe, { ...given, like }).labelField : -1;
+  const options = {
+    ...given,
+    phrases: false,
+    ...(at >= 0 && saved.labelColumn && { label: String(at) }),
+  };
+  const mark = arena.mark();
+  const batch = await (input.areCounts ? loadBags : loadTexts)(session, input.probes, options);
+  arena.release(mark);
+  if (spill !== undefined) freeBytes(spill);
+  const classes = extendClasses(saved.classes ?? [], batch.classes);
+  if (saved.vocabulary.length === 0) {
+    return {
+      ...saved,
+      classes,
+      words: Math.max(saved.words, batch.words + batch.base - saved.base),
+    };
+  }
+  const vocabulary = [...new Set([...saved.vocabulary, ...batch.vocabulary])];
+  return { ...saved, classes, vocabulary, words: vocabulary.length };
+}
+
 async function read(
   session: Session,
   paths: readonly string[],
   given: CorpusOptions,
 ): Promise<LoadedCorpus> {
-  const { like: known, ...others } = given;
+  const known =
+    given.like && given.extend === true ? await extendCorpus(session, paths, given) : given.like;
   const { classes: _, ...withoutClasses } = known ?? ({} as Preprocessing<'corpus'>);
-  const options = known?.sets ? { ...others, like: withoutClasses } : given;
+  const options = { ...given, like: known?.sets ? withoutClasses : known };
   const input = await inputOf(session, paths, options);
   if (input.areCounts && options.phrases === true) {
     const rule = '--phrases needs texts: counts do not say which words stand side by side';

@@ -2,6 +2,7 @@
 // a host can tell which ratings it needs only after counting the ratings of each user and item.
 import type { RatingNames, Ratings } from './dataset.ts';
 import { leastOf, mostOf, sumOf } from './lists.ts';
+import { extendRatings } from './load/extend-ids.ts';
 import { probeFiles, requireFormat, requireRows } from './load/files.ts';
 import { houseRows, isDecided } from './load/housing.ts';
 import { entriesOf } from './load/ids.ts';
@@ -164,11 +165,24 @@ export async function loadRatings(
   options: RatingsOptions,
   host: Host,
 ): Promise<LoadedRatings> {
-  const { delimiter, header, columns: roles, like, repeated, unknown } = options;
+  const { like, extend } = options;
+  if (like === undefined || extend !== true) return readFiles(paths, options, host, like?.columns);
+  const batch = await readFiles(paths, { ...options, like: undefined }, host, like.columns);
+  return extendRatings(host.arena, batch, like);
+}
+
+/** `usual`: the columns that the training data was read from. */
+async function readFiles(
+  paths: readonly string[],
+  options: RatingsOptions,
+  host: Host,
+  usual: RatingNames | undefined,
+): Promise<LoadedRatings> {
+  const { delimiter, header, columns: roles, repeated, unknown } = options;
   // Accept the format csv as an alias: ratings are read as a table by default.
   const format = options.format === 'csv' ? 'ratings' : options.format;
   if (format !== undefined) requireFormat(format, ['ratings', 'mtx'], 'ratings');
-  const hints = { roles, unknown, counts: repeated === 'sum', usual: like?.columns };
+  const hints = { roles, unknown, counts: repeated === 'sum', usual };
   const ask = { purpose: 'ratings', format, delimiter, header, ...hints } as const;
   return withSession(host, options, async (session) => {
     const probes = await probeFiles(session, paths, ask);

@@ -9,7 +9,7 @@ import { listedImages, type ListedImage } from './images/table.ts';
 import { probeFiles, requireFormat } from './load/files.ts';
 import { withSession, type Host, type Session } from './load/session.ts';
 import { textColumn } from './open/parts.ts';
-import { cellName, ownColumns, type Schema } from './table/schema.ts';
+import { cellName, mapColumns, ownColumns, type Schema } from './table/schema.ts';
 import type { Format, Probe } from './probe/shapes.ts';
 import type { SamplesOptions, LoadedSamples } from './load/sample-options.ts';
 import type { IdxArrays } from './tasks.ts';
@@ -131,7 +131,7 @@ export async function samplesIn(
   paths: readonly string[],
   options: SamplesOptions,
 ): Promise<LoadedSamples> {
-  const { like, rowColumns = {} } = options;
+  const { like, extend, labels, rowColumns = {} } = options;
   const read = await readSamples(session, paths, options);
   const columnOffsets = like === undefined || read.schema !== undefined ? [] : listOffsets(like);
   const samples = columnOffsets.length > 0 ? { ...read, columnOffsets } : read;
@@ -140,9 +140,26 @@ export async function samplesIn(
     const rule = `--${option} must name a column of the data, and ${paths[0]} has images`;
     throw new SystemError('ERR_CONFIG', `${rule}: leave it out`);
   }
+  if (extend === true && labels !== 'none' && samples.unlabelled === true) {
+    const name = like?.schema?.label?.name ?? '';
+    const rule = `a warm start needs labels${name === '' ? '' : `, as in the column "${name}"`}`;
+    throw new SystemError('ERR_DATA', `${paths[0]}: ${rule}; found none; --label names a column`);
+  }
   // Tables and images both store a pixel as a byte, but only images scale it to 0…1. Use the training data's scale.
   const arePixels = like?.storage === 'u8' && samples.storage === 'u8';
   return arePixels ? { ...samples, scale: like.scale } : samples;
+}
+
+/** Clears the column in which the saved model had its weights. In a warm start, new categories may have moved it. */
+function clearSavedWeights({ arena }: Session, samples: LoadedSamples, options: SamplesOptions) {
+  const { like, extend } = options;
+  if (extend !== true || like?.weightColumn === undefined) {
+    return clearWeightColumn(arena, samples, like);
+  }
+  const places =
+    like.schema && samples.schema && mapColumns(like.schema, samples.schema, like.columns);
+  const moved = { weightColumn: places?.[like.weightColumn] ?? like.weightColumn };
+  return clearWeightColumn(arena, { ...samples, ...moved }, moved);
 }
 
 async function readSamples(
@@ -180,8 +197,8 @@ async function readSamples(
   const load = await loaders[first.format as keyof typeof loaders]();
   const complete = withTexts(options, first);
   const samples =
-    options.rowColumns === undefined || compared
-      ? await clearWeightColumn(session.arena, await load(session, probes, complete), like)
+    options.rowColumns === undefined || (compared && options.extend !== true)
+      ? await clearSavedWeights(session, await load(session, probes, complete), options)
       : await (
           await import('./load/weighted-files.ts')
         ).loadWithRowColumns(session, { load, probes, options: complete });

@@ -14,7 +14,7 @@ import { limits } from '../base/limits.ts';
 import { bytesToRead } from '../base/small-files.ts';
 import { loadersBeside } from '../memory/layout.ts';
 import type { World } from '../base/world.ts';
-import type { Session } from '../models/contract/model.ts';
+import type { Session, TrainedModel } from '../models/contract/model.ts';
 import type { JobHost } from '../supervisor/host.ts';
 import { notLastUse } from './spill.ts';
 import { loadEither } from './either-labels.ts';
@@ -24,7 +24,7 @@ import { labelNote, uniqueLabelsWarning } from './label-note.ts';
 import type { SamplesOptions } from '../data/load/sample-options.ts';
 import type { CorpusOptions } from '../data/corpus/options.ts';
 import type { RatingsOptions } from '../data/load/rating-options.ts';
-import type { Preprocessing } from '../data/preprocessing.ts';
+import { extractPreprocessing, type Preprocessing } from '../data/preprocessing.ts';
 
 /** Number of loader threads: one per core, up to `limits.loadersMax`. `hosts`: number of hosts sharing the cores. */
 export function loaderThreads(hosts = 1): number {
@@ -69,6 +69,7 @@ export type Reading = Pick<
   | 'housing'
   | 'ids'
   | 'compared'
+  | 'extend'
   | 'tableAlone'
   | 'coded'
   | 'group'
@@ -172,7 +173,7 @@ export async function readRatings(
     ...watching(reading),
     columns: input.columns,
     unknown: codes && codesOf(codes),
-    repeated: like === undefined ? repeated : undefined,
+    repeated: like === undefined || reading.extend === true ? repeated : undefined,
     like,
   };
   const { loadRatings } = await import('../data/load-ratings.ts');
@@ -205,8 +206,9 @@ export async function readCorpus(
   paths: readonly string[],
   like?: Preprocessing<'corpus'>,
 ): Promise<Corpus> {
-  const spill = like === undefined ? reading.spill : undefined;
-  const options = { ...documentsBy(reading), like, spill };
+  const { extend } = reading;
+  const spill = like === undefined || extend === true ? reading.spill : undefined;
+  const options = { ...documentsBy(reading), like, extend, spill };
   const { loadCorpus } = await import('../data/load-corpus.ts');
   const corpus = await loadCorpus(paths, options, placeOf(reading));
   const documents = `${countText(corpus.documents)} documents`;
@@ -257,11 +259,13 @@ export function withRows(
 }
 
 /** Reads a training set, and a test set with the same classes and columns. */
-async function readTwo<T extends Dataset>(
-  read: (reading: Reading, paths: readonly string[], like?: T) => Promise<T>,
+async function readTwo<Like extends object, T extends Dataset & Like>(
+  read: (reading: Reading, paths: readonly string[], like?: Like) => Promise<T>,
   { reading, data, test }: Pair,
+  saved?: Like,
 ): Promise<{ data: T; test: T | undefined }> {
-  const train = await read(reading, data);
+  const batch = saved && { extend: true, compared: true };
+  const train = await read({ ...reading, ...batch }, data, saved);
   if (test.length === 0) return { data: train, test: undefined };
   const { housing: _, testHousing, ...rest } = reading;
   const housing = testHousing?.(train);
@@ -274,6 +278,8 @@ type Pair = {
   readonly reading: Reading;
   readonly data: readonly string[];
   readonly test: readonly string[];
+  /** The model of a warm start. `data` is read with its preprocessing, and extends it. */
+  readonly from?: TrainedModel | undefined;
 };
 
 /** Reads the kind of data that a model needs, and a test set with the same classes and columns. */
@@ -281,13 +287,14 @@ export function readBoth(
   kind: Dataset['kind'],
   pair: Pair,
 ): Promise<{ data: Dataset; test: Dataset | undefined }> {
+  const { from } = pair;
   switch (kind) {
     case 'samples':
-      return readTwo(readSamples, pair);
+      return readTwo(readSamples, pair, from && extractPreprocessing(kind, from));
     case 'ratings':
-      return readTwo(readRatings, pair);
+      return readTwo(readRatings, pair, from && extractPreprocessing(kind, from));
     case 'corpus':
-      return readTwo(readCorpus, pair);
+      return readTwo(readCorpus, pair, from && extractPreprocessing(kind, from));
     default:
       return unreachable(kind);
   }

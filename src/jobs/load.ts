@@ -8,7 +8,7 @@ import type { Dataset, Samples } from '../data/dataset.ts';
 import type { Wish } from '../judging/operating-point.ts';
 import { catalogue } from '../models/catalogue.ts';
 import { checkBeginning } from '../models/contract/begin.ts';
-import type { Model, TrainedModel, TrainRequest, LooseModel } from '../models/contract/model.ts';
+import type { Model, TrainRequest, LooseModel } from '../models/contract/model.ts';
 import { reserveFolder, type ModelFolder } from '../models/contract/model-folder.ts';
 import { unusedLines } from '../models/contract/unused.ts';
 import type { Chooser } from '../models/auto/model.ts';
@@ -22,6 +22,7 @@ import { openSession, worldOf } from './housing.ts';
 import type { JobHooks, TrainDone, TrainJob } from './job.ts';
 import { withParts } from './parts.ts';
 import { readFor, type Read, type Trainable } from './reading.ts';
+import type { FirstModel } from './saved-model.ts';
 import { removeSpill } from './spill.ts';
 import type { Loaded } from './train-result.ts';
 import { checkHeldBack, checkHolding, idleTimeText } from './unseen.ts';
@@ -126,7 +127,7 @@ async function firstModel(
   { warmStart, options }: TrainJob,
   model: LooseModel,
   place: { readonly world: World; readonly arena: JobHost['arena'] },
-): Promise<TrainedModel | undefined> {
+): Promise<FirstModel | undefined> {
   if (warmStart === undefined) return undefined;
   const { openFirstModel } = await import('./saved-model.ts');
   return openFirstModel(warmStart, place, (trained) => checkBeginning(model, options, trained));
@@ -178,12 +179,20 @@ async function settle(
   const weighing = model.weighsWords === true ? await import('./word-weights.ts') : undefined;
   const weighed = (await weighing?.withWeighedWords(
     host,
-    { job, hooks, world, model, trialOf },
+    { job, hooks, world, model, from, trialOf },
     read,
   )) ?? { job, read };
   // A resumed training keeps its original scaling.
   const isOpen = begun?.defaults['standardize'] === undefined;
   if (weighed.job.options['standardize'] !== false || !isOpen) return weighed;
+  // So does a warm start.
+  const standardize = from?.options['standardize'];
+  if (job.alike === true && typeof standardize === 'boolean') {
+    return {
+      ...weighed,
+      job: { ...weighed.job, options: { ...weighed.job.options, standardize } },
+    };
+  }
   const { withAlikeColumns } = await import('./alike.ts');
   const session = openSession(host, hooks, world);
   const { data } = weighed.read;
@@ -227,10 +236,10 @@ export async function withLoaded(
   train: (loaded: Loaded) => Promise<TrainDone>,
 ): Promise<TrainDone> {
   const opened = await begin(host, asked);
-  const { job, begun, world, model } = opened;
+  const { job, begun, world, model, from } = opened;
   const hooks = hooksOf(world, asked.hooks);
   const mark = host.arena.mark();
-  const read = await readFor(host, model, { job, hooks, world });
+  const read = await readFor(host, model, { job, hooks, world, from });
   const partitions = await otherCut({ job, model, world, host, hooks }, { read, begun });
   if (partitions === undefined) return train(await complete(host, asked, opened, read));
   const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
@@ -238,7 +247,7 @@ export async function withLoaded(
   host.arena.release(mark);
   const trainAgain = async (again: Opened) => {
     const quiet = { ...hooks, onEvent: () => undefined };
-    const rows = await readFor(host, model, { job, hooks: quiet, world: again.world });
+    const rows = await readFor(host, model, { job, hooks: quiet, world: again.world, from });
     return train(await complete(host, asked, again, rows));
   };
   if (partitions > 1) {

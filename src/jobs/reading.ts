@@ -6,12 +6,13 @@ import type { Arena } from '../memory/arena.ts';
 import type {
   Model,
   Session,
+  TrainedModel,
   TrainOutcome,
   TrainRequest,
   LooseModel,
 } from '../models/contract/model.ts';
 import { selectRowColumns } from '../models/contract/row-columns.ts';
-import { withWanted } from './wanted.ts';
+import { savedWanted, withWanted } from './wanted.ts';
 import { columnOf } from '../data/rows/columns.ts';
 import type { JobHost } from '../supervisor/host.ts';
 import { readBoth, withLoaders, type Reading } from './input.ts';
@@ -75,11 +76,17 @@ function pairsOf(model: LooseModel, options: TrainJob['options']): Partial<Readi
   };
 }
 
-type Asked = { readonly job: TrainJob; readonly hooks: JobHooks; readonly world: World };
+type Asked = {
+  readonly job: TrainJob;
+  readonly hooks: JobHooks;
+  readonly world: World;
+  /** The model of a warm start. */
+  readonly from?: TrainedModel | undefined;
+};
 
 /** The data of a training, and its test data with the same classes and columns. */
 export async function readFor(host: JobHost, model: LooseModel, asked: Asked): Promise<Read> {
-  const { job, hooks, world } = asked;
+  const { job, hooks, world, from } = asked;
   const { data, test, apart } = job;
   if (model.readsFiles === true) return { data: unreadFiles(data), test: undefined };
   const terms = termsOf(model, job.options);
@@ -111,13 +118,17 @@ export async function readFor(host: JobHost, model: LooseModel, asked: Asked): P
     host,
     async (pool) => {
       const reading = { ...common, pool };
-      const both = await readBoth(model.input, { reading, data, test });
+      const both = await readBoth(model.input, { reading, data, test, from });
       return { ...both, validation: await readValidation(reading, job.options, both.data) };
     },
     [...data, ...test, ...validationFiles(job.options)],
   );
   const { arena } = host;
-  const labelled = await withWanted(read.data, { arena, world }, job.wish?.label);
+  const labelled = await withWanted(
+    read.data,
+    { arena, world },
+    job.wish?.label ?? savedWanted(from),
+  );
   const times =
     apart?.time === undefined || world.size > 1
       ? {}

@@ -94,6 +94,9 @@ async function receive(
   return { ...tensor, at };
 }
 
+/** The model of a warm start, with the options that it was trained with. */
+export type FirstModel = TrainedModel & Pick<LoadedModel['card'], 'options'>;
+
 /**
  * Loads the model in `directory` on rank 0, calls `check` on it, and sends it to all hosts. If its tensors stay on
  * disk, each host opens it instead, and so needs the folder.
@@ -103,16 +106,20 @@ export function openFirstModel(
   directory: string,
   { world, arena }: { readonly world: World; readonly arena: Arena },
   check: (trained: TrainedModel) => void,
-): Promise<TrainedModel> {
+): Promise<FirstModel> {
   const { rank, size } = world;
+  const open = async (): Promise<FirstModel> => {
+    const { trained, card } = await openModel(directory, arena);
+    return { ...trained, options: card.options };
+  };
   return together(world, 'first model', async (talk) => {
-    const own = rank === 0 ? (await openModel(directory, arena)).trained : undefined;
+    const own = rank === 0 ? await open() : undefined;
     if (own !== undefined) check(own);
     if (size === 1) return own!;
     const isLarge = own?.tensors.some(({ files }) => files !== undefined);
     const [first] = await talk.exchange(isLarge ? 'large' : (own ?? null));
-    if (first === 'large') return own ?? (await openModel(directory, arena)).trained;
-    const trained = first as TrainedModel;
+    if (first === 'large') return own ?? (await open());
+    const trained = first as FirstModel;
     const tensors: Tensor[] = [];
     for (const tensor of trained.tensors) {
       tensors.push(await receive(talk, { rank, arena }, tensor));

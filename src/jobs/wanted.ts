@@ -4,6 +4,7 @@ import type { Dataset, Samples } from '../data/dataset.ts';
 import { withTarget } from '../data/targets.ts';
 import { wantedClass } from '../judging/wanted.ts';
 import { rowsOfClasses } from '../models/contract/label-values.ts';
+import type { TrainedModel } from '../models/contract/model.ts';
 
 type Labelled = Parameters<typeof rowsOfClasses>[0];
 type Place = Parameters<typeof rowsOfClasses>[1];
@@ -35,6 +36,10 @@ function labelsIn(data: Dataset): readonly Labelled[] {
   const targets = data.kind === 'samples' ? data.targets : undefined;
   return targets?.map((target) => withTarget(data as Samples, target)) ?? [data];
 }
+
+/** The class of interest of a warm start's model. It stays, whichever class is rarer in the batch. */
+export const savedWanted = (from: Pick<TrainedModel, 'facts'> | undefined) =>
+  from?.facts['wanted'] as string | undefined;
 
 /** Sets the class of interest: `asked`, or else the choice of `wantedClass`. @throws ERR_CONFIG for an unknown class */
 export async function withWanted<Data extends Dataset>(

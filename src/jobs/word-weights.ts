@@ -12,6 +12,7 @@ import { measureTraining } from './held-back.ts';
 import { openSession } from './housing.ts';
 import type { JobHooks, TrainJob } from './job.ts';
 import { readFor, type Read } from './reading.ts';
+import type { FirstModel } from './saved-model.ts';
 import type { LooseModel } from '../models/contract/model.ts';
 
 /** Range of row counts for the trial. Fewer rows tell too little; more take too long to read a second time. */
@@ -35,6 +36,7 @@ type Loading = {
   readonly hooks: JobHooks;
   readonly world: World;
   readonly model: LooseModel;
+  readonly from: FirstModel | undefined;
   /** The model and request for a training on `data`. */
   trialOf(job: TrainJob, data: Samples): Omit<Trial, 'how'>;
 };
@@ -52,6 +54,15 @@ function isOpen({ job, world }: Loading, data: Dataset): data is Samples {
   return !isDecided && hasWords && isRead && data.rows >= rowsMin && data.rows <= rowsMax;
 }
 
+/** A warm start keeps the model's tf-idf weights, and with them its penalty, unless the options set another one. */
+function keepPenalty({ job, from }: Loading, data: Dataset): TrainJob {
+  const lambda = from?.options['lambda'];
+  if (typeof lambda !== 'number' || job.alike !== true || data.kind !== 'samples') return job;
+  const isTfIdf = data.schema?.features.some((feature) => 'rarity' in feature) === true;
+  if (!isTfIdf || penalties.some((name) => job.typed?.includes(name) === true)) return job;
+  return { ...job, options: { ...job.options, lambda } };
+}
+
 /** Returns the job and its data, switched to tf-idf if a trial shows that this is better. */
 export async function withWeighedWords(
   host: JobHost,
@@ -60,7 +71,7 @@ export async function withWeighedWords(
 ): Promise<{ readonly job: TrainJob; readonly read: Read }> {
   const { job, hooks, world, model, trialOf } = loading;
   const { data } = read;
-  if (!isOpen(loading, data)) return { job, read };
+  if (!isOpen(loading, data)) return { job: keepPenalty(loading, data), read };
   const { arena } = host;
   const count = Math.min(data.rows, triedMax);
   const rows = pickSampleRows(arena, data, count);

@@ -6,7 +6,8 @@ import { rangeOf } from '../base/ranges.ts';
 import type { Samples } from '../data/dataset.ts';
 import { directoryBytes, openRowReader, visitRows, type RowReader } from '../data/rows/blocks.ts';
 import { defineProgram, type PartitionWork } from '../program/program.ts';
-import type { Session } from './contract/model.ts';
+import { tensorAt } from './contract/begin.ts';
+import type { Session, TrainedModel } from './contract/model.ts';
 import { bufferBytes, type Sketched } from './contract/needs.ts';
 import { cellsOf, runHere } from './contract/run.ts';
 import { partitionRows, storageCode, unpackBytes, weightsAt } from './rows.ts';
@@ -173,11 +174,15 @@ export function columnScales(
   return scales;
 }
 
-/** Returns the addresses of two f32 vectors: the column factors (`columnScales`), and the column means. */
+/**
+ * Returns the addresses of two f32 vectors: the column factors (`columnScales`), and the column means. A warm start
+ * keeps the factors of its model, `from`.
+ */
 export async function scalesOf(
   session: Session,
   data: Samples,
   standardize: boolean,
+  from?: TrainedModel,
 ): Promise<readonly [scales: number, means: number]> {
   const { arena } = session.host;
   const { means, deviations } = await spreadOf(session, data);
@@ -186,7 +191,8 @@ export async function scalesOf(
     arena.f32.set(values, at / 4);
     return at;
   };
-  return [place(columnScales(data, { deviations, standardize })), place(means)];
+  const saved = from && tensorAt(from, 'scales');
+  return [saved ?? place(columnScales(data, { deviations, standardize })), place(means)];
 }
 
 /** If the standard deviations of two columns differ by more than this factor, the units seem to differ. */

@@ -68,7 +68,7 @@ test('a loaded model can go on; a model of another kind, other objects and other
     assert.match(other, /ERR_CONFIG .*mlr goes on from a model of mlr, got one of logistic/);
     const fewer = rows.map(({ age, old }) => ({ age, old }));
     const columns = await code(new Logistic({ ...options, warmStart }).fit(fewer, 'old'));
-    assert.match(columns, /ERR_CONFIG .*the model has the column "income", the data has not/);
+    assert.match(columns, /ERR_DATA .*the model needs columns "income"/);
     const copy = { summary: {}, save: () => Promise.resolve() };
     const odd = await code(new Logistic({ ...options, warmStart: copy }).fit(rows, 'old'));
     assert.match(odd, /ERR_CONFIG warmStart must be a model that fit or load has returned/);

@@ -76,12 +76,12 @@ const odd: Readonly<Record<Kind, readonly (readonly [string, string])[]>> = {
 
 /** Data that no model of the above can go on with, and why. */
 const others: Readonly<Record<Kind, readonly [text: string, difference: RegExp]>> = {
-  class: [
-    '1,yes\n2,no\n3,yes\n4,no\n',
-    /ERR_CONFIG .*the model has (columns 2|the column .*), the data /,
+  class: ['yes\nno\nyes\nno\n', /^ERR_DATA /],
+  number: ['2\n3\n5\n', /^ERR_DATA /],
+  ratings: [
+    '200,300,5\n201,301,4\n200,301,1\n',
+    /ERR_CONFIG .*no user and no item of the data is one of/,
   ],
-  number: ['1,2\n2,3\n3,5\n', /ERR_CONFIG .*the model has columns \d, the data \d\n/],
-  ratings: ['200,300,5\n201,301,4\n200,301,1\n', /ERR_CONFIG .*no user of the data is one of/],
   corpus: [
     'label\ttext\na\tpiano violin\nb\tviolin flute\na\tpiano flute\n',
     /ERR_CONFIG .*no word of the data is one of/,

@@ -126,8 +126,9 @@ test('warm start: models that do not fit are refused with advice', async () => {
   const ascent = await refused('mlr', { data: 'x.csv', options: { method: 'ascent' }, warmStart });
   assert.match(ascent, /^ERR_CONFIG .*use --method descent/);
   const others = put('others.csv', 40, () => row((sum) => (sum > 0 ? 'yes' : 'maybe')));
-  const label = await refused('mlr', { data: others, warmStart });
-  assert.match(label, /^ERR_CONFIG .*the model has the class "no", the data has not\n/);
+  await trainOn('logistic', { data: classes, out: warmStart });
+  const label = await refused('logistic', { data: others, warmStart });
+  assert.match(label, /^ERR_CONFIG .*the new class "maybe"\n/);
 });
 
 longTest('warm start: two hosts, of which one has the folder, go on as one does', async () => {

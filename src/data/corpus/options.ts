@@ -41,4 +41,6 @@ export type CorpusOptions = Watch &
     readonly several?: boolean | undefined;
     /** The training set. Words outside its vocabulary are skipped and counted. */
     readonly like?: Preprocessing<'corpus'> | undefined;
+    /** With `like`: the documents are the batch of a warm start. Their new words and classes are appended. */
+    readonly extend?: boolean | undefined;
   };

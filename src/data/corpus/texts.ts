@@ -179,7 +179,7 @@ export async function loadTexts(
     shift,
     map,
     words: vocabulary.length,
-    chosen: known.length === 0,
+    chosen: known.length === 0 || options.extend === true,
     remedies: remediesOf(options, read.documents, known.length > 0),
   };
 }

@@ -18,7 +18,7 @@ import { isFolder, namedFiles, type NamedFile } from '../open/paths.ts';
 import type { DecodeTask, MeasureTask } from '../tasks.ts';
 import { converted, imageFormats, MAGIC_BYTES, otherFormat } from './header.ts';
 import type { ListedImage } from './table.ts';
-import type { LoadedSamples, SamplesOptions } from '../load/sample-options.ts';
+import { isForTraining, type LoadedSamples, type SamplesOptions } from '../load/sample-options.ts';
 import { countsOf, someOf, sumOf, where } from '../lists.ts';
 import { classesOfSamples } from '../load/classes.ts';
 import { placeExactLabels } from '../exact-labels.ts';
@@ -316,10 +316,11 @@ const hasLabel = (image: ListedImage, isNumeric: boolean) =>
   isNumeric ? !Number.isNaN(numberOf(image)) : image.label !== undefined;
 
 /** @throws ERR_DATA if a training image has no class, or no number for a regression */
-function requireLabels(images: readonly ListedImage[], { like, labels }: SamplesOptions): void {
+function requireLabels(images: readonly ListedImage[], options: SamplesOptions): void {
+  const { labels } = options;
   const isNumeric = labels === 'number';
   const bare = images.find((image) => !hasLabel(image, isNumeric));
-  if (like !== undefined || labels === 'none' || bare === undefined) return;
+  if (!isForTraining(options) || labels === 'none' || bare === undefined) return;
   const rule = isNumeric
     ? 'images to learn numbers from are in folders, or have names, that are numbers: ages/34/1.jpg'
     : 'images to learn classes from are in a subfolder for each class: photos/cat/1.jpg';

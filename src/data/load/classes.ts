@@ -1,6 +1,7 @@
 // Turns label texts into class numbers. Each block numbers its labels in order of appearance. Classes have a fixed
 // order, so each block's numbers are remapped.
 import { SystemError } from '../../base/errors.ts';
+import { lacksLabel } from '../missing.ts';
 import { isNumber } from '../probe/cells.ts';
 import { labelTexts, type Step } from '../tasks.ts';
 import { breather, distinctLabels, type Parsed, type PlacedPiece } from './files.ts';
@@ -33,9 +34,17 @@ export function classesIn(
   return { classes: known ?? classes, numberOf, unknown, warnings };
 }
 
+/** The known classes, followed by the labels that are none of them. */
+export function extendClasses(known: readonly string[], texts: Iterable<string>): string[] {
+  const { unknown } = classesIn(new Set(texts), known);
+  return [...known, ...classNames(new Set(unknown.filter((text) => !lacksLabel(text))))];
+}
+
 /** Finds the classes of samples. Warns of unknown labels, and of labels that differ only in spelling. */
-export function classesOfSamples(texts: ReadonlySet<string>, { like, table }: SamplesOptions) {
-  const found = classesIn(texts, like?.classes, table?.joinCase);
+export function classesOfSamples(texts: ReadonlySet<string>, options: SamplesOptions) {
+  const { like, table, extend } = options;
+  const known = like && extend === true ? extendClasses(like.classes, texts) : like?.classes;
+  const found = classesIn(texts, known, table?.joinCase);
   const alike = like === undefined ? alikeText(found.classes) : undefined;
   return alike === undefined ? found : { ...found, warnings: [alike] };
 }

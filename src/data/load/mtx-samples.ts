@@ -13,7 +13,7 @@ import { parseFiles, type FilePlan } from './files.ts';
 import type { Session } from './session.ts';
 import { ownRows } from './shares.ts';
 import { leftOut, requireStorage } from './text-samples.ts';
-import type { LoadedSamples, SamplesOptions } from './sample-options.ts';
+import { isForTraining, type LoadedSamples, type SamplesOptions } from './sample-options.ts';
 import { classesOf } from './classes.ts';
 import { allocateCleared } from '../../memory/arena.ts';
 import { filledWith } from '../lists.ts';
@@ -163,7 +163,7 @@ export async function loadMtx(
 ): Promise<LoadedSamples> {
   const [matrix, vector] = probes;
   const { like, labels: wanted } = options;
-  const needsLabels = like === undefined && wanted !== 'none';
+  const needsLabels = isForTraining(options) && wanted !== 'none';
   if (probes.length > 2 || (vector === undefined && needsLabels)) {
     const rule = 'Matrix Market data is two files, the matrix and then its labels (rows × 1)';
     throw new SystemError('ERR_CONFIG', `${rule}, got ${probes.length}: ${matrix.path}`);
@@ -171,7 +171,8 @@ export async function loadMtx(
   const shape = shapeOf(matrix);
   const sparse = shape.layout === 'coordinate';
   requireStorage(matrix.path, sparse, options);
-  const columns = like?.columns ?? shape.columns;
+  const canGrow = like === undefined || (sparse && options.extend === true);
+  const columns = Math.max(like?.columns ?? 0, canGrow ? shape.columns : 0);
   if (!sparse && shape.columns < columns) {
     throw sizeError(matrix, `the training data has ${columns} columns`);
   }

@@ -22,6 +22,8 @@ export type RatingsOptions = Watch &
     readonly unknown?: readonly string[] | undefined;
     /** The users and items of the training set. Other ids get index −1. */
     readonly like?: Preprocessing<'ratings'> | undefined;
+    /** With `like`: the ratings are the batch of a warm start. Their new users and items are appended. */
+    readonly extend?: boolean | undefined;
     /** Decides where the ratings are stored; in memory when absent. */
     readonly housing?: Housing | undefined;
   };

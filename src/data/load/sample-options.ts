@@ -49,6 +49,8 @@ export type SamplesOptions = Watch &
     readonly needsOrigin?: string | undefined;
     /** The training set, when loading data for a trained model. */
     readonly like?: Preprocessing<'samples'> | undefined;
+    /** With `like`: the rows are the batch of a warm start. Their new categories, words and classes are appended. */
+    readonly extend?: boolean | undefined;
     /** Decides where rows of libsvm and tables are stored; in memory when absent. */
     readonly housing?: Housing | undefined;
   };
@@ -59,6 +61,10 @@ export type WeightRules = {
   /** For a checkpoint of an earlier release: all rows and the column's place stay, and weights are not rescaled. */
   readonly legacy?: boolean;
 };
+
+/** True if the rows are read to be trained on: a training set, or the batch of a warm start. */
+export const isForTraining = ({ like, extend }: Pick<SamplesOptions, 'like' | 'extend'>): boolean =>
+  like === undefined || extend === true;
 
 export type LoadedSamples = Samples & {
   readonly format: Format;

@@ -9,7 +9,7 @@ import type { PlacedPiece } from './files.ts';
 import { houseRows, type Sampled } from './housing.ts';
 import type { Session } from './session.ts';
 import { ownRows, parseShare } from './shares.ts';
-import type { LoadedSamples, SamplesOptions } from './sample-options.ts';
+import { isForTraining, type LoadedSamples, type SamplesOptions } from './sample-options.ts';
 import { mostOf, sumOf } from '../lists.ts';
 import { chooseIndexOffsets, placeIndexOffsets } from './libsvm-offsets.ts';
 
@@ -86,13 +86,14 @@ export async function loadLibsvm(
   const path = probes[0]?.path ?? '';
   requireStorage(path, true, options);
   const { offsets, warnings } = chooseIndexOffsets(probes[0], options);
+  const isTraining = isForTraining(options);
   const rules = {
     kind: 'libsvm' as const,
     ...placeIndexOffsets(given.arena, offsets),
     base: like === undefined ? (-1 as const) : like.base === 0 ? (0 as const) : (1 as const),
-    columns: like?.columns ?? limits.columnsMax + 1,
+    columns: isTraining ? limits.columnsMax + 1 : like!.columns,
     labels,
-    bare: like !== undefined || labels === 'none',
+    bare: !isTraining || labels === 'none',
     queries: group !== undefined,
   };
   const plans = probes.map((probe) => ({ probe, rules }));
@@ -105,7 +106,7 @@ export async function loadLibsvm(
   const { pieces, rows } = parsed;
   const base = like?.base ?? (pieces.some(({ lowest }) => lowest === 0) ? 0 : 1);
   const highest = mostOf(pieces, (piece) => piece.highest, base - 1);
-  const columns = like?.columns ?? highest - base + 1;
+  const columns = Math.max(like?.columns ?? 0, isTraining ? highest - base + 1 : 0);
   const merged = await classesOf(session, pieces, options);
   // The kernel assumed 1-based indices, so correct them if they turn out to be 0-based.
   const shifted = base === 0 && like === undefined ? pieces.filter(({ here }) => here) : [];
@@ -129,7 +130,7 @@ export async function loadLibsvm(
     ...(group !== undefined && { groups: await numberGroups(parsed, `${path} has no qid: entry`) }),
     warnings: [
       ...probes.flatMap(({ notes = [] }) => notes),
-      ...libsvmNotes(parsed.notes, like === undefined),
+      ...libsvmNotes(parsed.notes, isTraining),
       ...leftOut(parsed.dropped, columns),
       ...merged.warnings,
       ...warnings,

@@ -157,10 +157,14 @@ function isLastOf({ schema }: LoadedSamples, at: number): boolean {
 export function labelChoice(
   { shape }: Probe,
   samples: LoadedSamples,
-  { label = 'last', like }: SamplesOptions,
+  { label = 'last', like, extend }: SamplesOptions,
 ): LabelChoice | undefined {
   const { schema, labels } = samples;
-  if (like !== undefined || labels === 'none') return undefined;
+  if (labels === 'none') return undefined;
+  if (like !== undefined) {
+    const saved = extend === true ? like.schema?.label : undefined;
+    return saved ? { name: saved.name, at: saved.at, isGuessed: false, labels } : undefined;
+  }
   const table = shape as CsvShape;
   const isGuessed = label === 'last';
   // Very wide tables have no schema.

@@ -5,7 +5,7 @@ import { quoted } from '../parse/codes.ts';
 import type { UnreadCells } from '../tasks.ts';
 import { nameOf, reference } from './names.ts';
 import { recordsOf } from './plan.ts';
-import type { SamplesOptions } from '../load/sample-options.ts';
+import { isForTraining, type SamplesOptions } from '../load/sample-options.ts';
 import { plainRange, type ColumnFacts } from './facts.ts';
 import type { FeatureColumn } from './schema.ts';
 import type { FilePlacing } from './placing.ts';
@@ -50,10 +50,10 @@ export function tallied(
 const asDays = 'train with "days ago", as of the day when each table was written';
 
 /** Notes on date columns: future rows will have dates beyond the training range. */
-export function dateNotes(cells: readonly Tallied[], { like }: SamplesOptions): string[] {
+export function dateNotes(cells: readonly Tallied[], options: SamplesOptions): string[] {
   return cells.flatMap(({ feature, largest }): string[] => {
     if (feature.kind !== 'date' || feature.part !== undefined) return [];
-    if (like === undefined) {
+    if (isForTraining(options)) {
       const rule = `has dates up to ${dayText(largest)}, and new rows will have later ones`;
       return [`${nameOf(feature)} ${rule}, whose predictions may drift: ${asDays}`];
     }

@@ -17,13 +17,14 @@ import { lacksLabel } from '../missing.ts';
 import type { Probe, Probes } from '../probe/shapes.ts';
 import type { Step } from '../tasks.ts';
 import { cellDoubts, dateNotes, rowDoubts, tallied } from './doubts.ts';
+import { withLastDates } from './extend-schema.ts';
 import { knownTexts, PLAN_CELLS, planCells } from './plan.ts';
 import { columnNames, type Schema } from './schema.ts';
 import { plansOf, shapeOf } from './profile.ts';
 import { study, studyWithSchema, type TableReading } from './study.ts';
 import { takeTargets, widthsOf } from './targets.ts';
 import { weightsIn, withMeans, type PlacedRows } from './weighted-means.ts';
-import type { LoadedSamples, SamplesOptions } from '../load/sample-options.ts';
+import { isForTraining, type LoadedSamples, type SamplesOptions } from '../load/sample-options.ts';
 import type { TableRules } from '../parse/rules.ts';
 import { placeIntegers, sumOf } from '../lists.ts';
 import { plainSamples } from '../dataset.ts';
@@ -121,7 +122,7 @@ async function plansFor(
       labelled: false,
     };
   }
-  const missing = like === undefined ? table.missing : undefined;
+  const missing = isForTraining(options) ? table.missing : undefined;
   const gaps = missing === 'drop' ? 'drop' : missing === 'error' ? 'refuse' : 'fill';
   const isAsked = like === undefined || (compared && placing.label !== undefined);
   const labelled = schema.targets === undefined && labels !== 'none' && isAsked;
@@ -229,7 +230,7 @@ export async function loadTable(
     : await denseBlocks(session, pieces, columns);
   const own = { rows, columns, ...form, ...ownRows(session, blocks, { rows, ...form }) };
   const schema = like
-    ? training.schema
+    ? withLastDates(training.schema, asked.extend === true ? cells : [])
     : await withMeans(session, { ...training, cells }, own, weightsIn(first, asked));
   const here = { ...own, blocks: blocks.filter((block, i) => block.rows > 0 && pieces[i]!.here) };
   if (form.storage !== 'u8' && !plain) await fillCells(session, here, schema);

@@ -43,7 +43,7 @@ const operation = {
 export const PLAN_CELLS = 8;
 
 /** Maximum categories of a coded column, so that the codes and a marker for missing cells fit a byte. */
-const CODES = 254;
+export const CODES = 254;
 
 /** The most frequent categories, in the order of their texts. */
 function frequent(categories: readonly string[], { texts }: ColumnFacts): readonly string[] {

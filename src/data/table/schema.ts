@@ -191,3 +191,14 @@ export function columnNames({ features, named }: Schema): string[] {
   }
   return names;
 }
+
+/** Maps each data column of a saved schema to its column in the extended one (extend-schema.ts). */
+export function mapColumns(saved: Schema, extended: Schema, columns: number): Int32Array {
+  const places = Int32Array.from({ length: columns }, (_, column) => column);
+  saved.features.forEach((feature, i) => {
+    const { to, missing } = extended.features[i]!;
+    for (let k = 0; k < widthOf(feature); k++) places[feature.to + k] = to + k;
+    if (feature.missing !== undefined) places[feature.missing] = missing!;
+  });
+  return places;
+}

@@ -9,6 +9,7 @@ import type { Probe, Probes } from '../probe/shapes.ts';
 import { codesOf } from './codes.ts';
 import { groupAt } from './column-options.ts';
 import { examine, inFile, type ExaminedTable } from './examine.ts';
+import { extendSchema } from './extend-schema.ts';
 import { distinctNumbers, type ColumnFacts } from './facts.ts';
 import { findColumn } from './find-columns.ts';
 import { CATEGORIES_MAX, judgeColumn } from './judge.ts';
@@ -157,13 +158,15 @@ export async function study(
 export async function studyWithSchema(
   session: Session,
   probes: Probes,
-  schema: Schema,
+  saved: Schema,
   options: SamplesOptions,
 ): Promise<TableReading> {
   const { labels = 'class', label: labelName = 'last', table = {}, compared = false } = options;
   const [first] = probes;
+  const codes = [...(saved.missingValues ?? []), ...codesOf(table.missingValues)];
+  const schema =
+    options.extend === true ? await extendSchema(session, probes, saved, codes) : saved;
   const matched = matchSchema(first, schema);
-  const codes = [...(schema.missingValues ?? []), ...codesOf(table.missingValues)];
   const look = { asTexts: [], distinctMax: textsMax(schema), codes };
   const profiled = withoutTotals(await profile(session, probes, look));
   const { columns } = profiled;
@@ -185,6 +188,10 @@ export async function studyWithSchema(
   const isLabelOfSchema = labelName === 'last' || schema.targets !== undefined;
   const labelAt = isLabelOfSchema ? matched.label : findColumn(columns, labelName, 'label');
   const labelColumn = columns[labelAt];
+  if (options.extend === true && labelColumn && matched.fields.includes(labelAt)) {
+    const rule = `warm start: the model learns from ${nameOf(labelColumn)}, so it cannot predict it`;
+    throw new SystemError('ERR_CONFIG', `${rule}\nname the label of the model, or train a new one`);
+  }
   // New rows may have an empty column where the training data had the labels.
   const target = labelColumn && (compared || present(labelColumn) > 0) ? labelColumn : undefined;
   const everyText = options.like?.classes.some(lacksLabel) === true;

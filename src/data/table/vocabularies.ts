@@ -27,6 +27,32 @@ export async function lexiconOf(
   return { table, map: 0, shift: stops };
 }
 
+/** Finds the words of a text column that occur in several rows, and their inverse document frequencies. */
+export async function countWords(
+  session: Session,
+  probes: Probes,
+  {
+    field,
+    rows,
+    pairs,
+  }: { readonly field: number; readonly rows: number; readonly pairs: boolean },
+) {
+  const alone = session.world.size === 1 || session.whole;
+  const lexicon = await openLexicon(session, probes, { known: [], pairs, numbers: true });
+  const { table } = lexicon;
+  const plans = plansOf(probes, (form) => ({ kind: 'words', ...form, field, table }));
+  const { notes } = await parseFiles(session, plans, alone ? 'whole' : 'shared');
+  const counted = { path: probes[0].path, documents: rows, blocks: [], alone };
+  const { vocabulary, documentsWith, map, shift } = await numberWords(session, lexicon, counted);
+  return {
+    words: vocabulary,
+    rarity: documentsWith.map((n) => rarityOf(n, rows)),
+    isCut: (notes & CUT) !== 0,
+    // A host that read only its share has an incomplete word table.
+    numbering: alone ? { table, map, shift } : undefined,
+  };
+}
+
 /**
  * Builds a vocabulary and a word table for each text column. A vocabulary holds the words that occur in several rows.
  * @throws ERR_CONFIG for options about words if the table has no text column
@@ -46,26 +72,16 @@ export async function learnWords(
   const lexicons = new Map<number, Numbering>();
   const [first] = probes;
   const rows = columns[0]?.rows ?? 0;
-  const alone = session.world.size === 1 || session.whole;
   for (const field of fields) {
-    const lexicon = await openLexicon(session, probes, { known: [], pairs, numbers: true });
-    const { table } = lexicon;
-    const plans = plansOf(probes, (form) => ({ kind: 'words', ...form, field, table }));
-    const { notes } = await parseFiles(session, plans, alone ? 'whole' : 'shared');
-    const counted = { path: first.path, documents: rows, blocks: [], alone };
-    const { vocabulary, documentsWith, map, shift } = await numberWords(session, lexicon, counted);
+    const counted = await countWords(session, probes, { field, rows, pairs });
+    const { words: vocabulary, rarity, isCut, numbering } = counted;
     if (vocabulary.length === 0) {
       const rule = `column ${fieldName(shapeOf(first), field)} has no word that two rows have`;
       throw new SystemError('ERR_DATA', `${first.path}: ${rule}; leave it out with --drop`);
     }
-    const rarity = documentsWith.map((n) => rarityOf(n, rows));
-    const cut = (notes & CUT) !== 0 && { cut: true as const };
+    const cut = isCut && { cut: true as const };
     words.set(field, { words: vocabulary, ...(tfIdf && { rarity }), ...cut });
-    // A host that read only its share has an incomplete table, so build one from the full vocabulary.
-    lexicons.set(
-      field,
-      alone ? { table, map, shift } : await lexiconOf(session, probes, vocabulary),
-    );
+    lexicons.set(field, numbering ?? (await lexiconOf(session, probes, vocabulary)));
   }
   return { words, lexicons };
 }

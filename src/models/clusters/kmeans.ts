@@ -142,11 +142,11 @@ async function trainClusters(session: Session, request: Request): Promise<Cluste
   const { partitions, ...limits } = limitsOf(session, request, usualLimits);
   const { clusters, centres } = await begin(session, request);
   if (clusters === 'auto') return trainAuto(session, request);
-  if (clusters > data.rows) {
+  if (clusters > data.rows && request.from === undefined) {
     const rule = `--clusters must be at most the number of rows, ${data.rows}`;
     throw new SystemError('ERR_CONFIG', `${rule}, got ${clusters}`);
   }
-  const [scales, means] = await scalesOf(session, data, given.standardize);
+  const [scales, means] = await scalesOf(session, data, given.standardize, request.from);
   const places = [scales, means, centres] as const;
   const restarts = given.restarts ?? restartsFor(data);
   const own = { ...given, clusters, restarts, ...limits, places };
@@ -204,6 +204,9 @@ export const kmeans = defineModel({
     stored.floats('centres', [stored.count('clusters', 1), stored.count('features', 1)]);
     stored.floats('scales', [stored.count('features', 1)]);
   },
+  axes: () => ({
+    tensors: { centres: { column: 1, keepsAbsent: true }, scales: { column: 0, initial: 1 } },
+  }),
   sampleWeights: { scale: 'given' },
   train: seeing(trainClusters),
   factors: 'centres',

@@ -1,10 +1,13 @@
 // Builds a model from its parts. The table of options defines both the command-line options and their types in `train`.
 // The content of a saved model is declared once, for saving and for checking. Evaluation on test data and the
 // statistics of a run are the same for all models.
+import { assert } from '../../base/assert.ts';
 import type { Dataset, Samples } from '../../data/dataset.ts';
 import type { RunResult } from '../../supervisor/host.ts';
-import { checkBeginning, checkSameData } from './begin.ts';
-import type { Model, Session, Tensor, TrainOutcome, TrainRequest } from './model.ts';
+import type { Axes } from './axes.ts';
+import { checkBeginning, checkSamples } from './begin.ts';
+import type { Model, Session, Tensor, TrainedModel, TrainOutcome, TrainRequest } from './model.ts';
+import { keepingWeights } from './keep-weights.ts';
 import { needingOccurring, onOccurring } from './occurring.ts';
 import {
   onCommandLine,
@@ -73,6 +76,8 @@ type Parts<Kind extends Dataset['kind'], O extends OptionTable, Data extends Dat
   startsAnew?(options: ValuesOf<O>): string | undefined;
   unused?(options: ValuesOf<O>, data: Data): Unused<keyof O>;
   takesPairs?(options: ValuesOf<O>): boolean | undefined;
+  /** Required of models of samples, for warm starts: declares how the tensors of a saved model are indexed. @throws ERR_CONFIG */
+  axes?(from: TrainedModel, options: ValuesOf<O>): Axes;
 };
 
 /** A model with the types of its options. */
@@ -141,15 +146,22 @@ function memoryRulesOf<Data extends Dataset, O extends OptionTable>(
   };
 }
 
-/** @throws ERR_CONFIG if the training cannot begin with the model that the request names */
-function checkFirst(
-  { host }: Session,
+/** Checks a warm start, and prepares one on samples. @throws ERR_CONFIG if the saved model does not fit */
+async function prepareWarmStart(
+  session: Session,
   model: Parameters<typeof checkBeginning>[0],
-  { from, options, data }: TrainRequest<Dataset>,
-): void {
-  if (from === undefined) return;
+  request: TrainRequest<Dataset>,
+  declareAxes: (from: TrainedModel) => Axes | undefined,
+) {
+  const { from, options, data } = request;
+  if (from === undefined) return undefined;
   checkBeginning(model, options, from);
-  checkSameData(host.arena, from, data);
+  if (data.kind !== 'samples') return undefined;
+  checkSamples(from, data);
+  const axes = declareAxes(from);
+  assert(axes !== undefined, `${model.name} declares the axes of its tensors`);
+  const { openWarmStart } = await import('./warm-start.ts');
+  return openWarmStart(session, { ...request, data, test: undefined, validation: undefined }, axes);
 }
 
 /** Sets the partition count that suits the data. Skipped on several hosts, where loading has fixed the partitions. */
@@ -174,9 +186,20 @@ function wrapTrain<Train, Options>(
   { state, perColumn, sampleWeights }: Wrapping<Options>,
 ): Train {
   // TypeScript cannot relate a model's options to the options that the wrappers read.
-  const occurring = perColumn && onOccurring(train as never, state, perColumn.keepsAll);
+  const occurring =
+    perColumn && onOccurring(keepingWeights(train as never, state), state, perColumn.keepsAll);
   const inner = occurring ? seeing(occurring as never, { eachClass: true }) : train;
   return weighing(inner as never, sampleWeights) as Train;
+}
+
+/** Adds the facts about the columns of samples, and the shapes of the tensors that `state` declares. */
+function assembleModel(
+  { name, state }: { readonly name: string; state(stored: Stored): void },
+  data: Dataset,
+  { facts: fitted, tensors: places }: Pick<Learnt, 'facts' | 'tensors'>,
+): TrainedModel {
+  const facts = { ...(data.kind === 'samples' && columnFacts(data)), ...fitted };
+  return { model: name, facts, tensors: isList(places) ? places : tensorsOf(state, facts, places) };
 }
 
 export function defineModel<Kind extends Dataset['kind'], const O extends OptionTable>({
@@ -195,6 +218,7 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
   everyday,
   perColumn,
   sampleWeights = {},
+  axes,
   together = false,
   ...model
 }: Parts<Kind, O, DataOf<Kind>>): Defined<DataOf<Kind>, O> {
@@ -212,36 +236,29 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
     ...(table['weights'] === weightsOption.weights && { weightRules: sampleWeights }),
     // The cast is needed because TypeScript cannot infer the data type from `Kind`.
     input: input as DataOf<Kind>['kind'],
-    async train(session, request) {
-      const options = valuesOf(table, request.options);
-      checkFirst(session, { name: model.name, ...anew }, request);
+    async train(session, given) {
+      const options = valuesOf(table, given.options);
+      const { name } = model;
+      const named = { name, ...anew };
+      const warm = await prepareWarmStart(session, named, given, (from) => axes?.(from, options));
+      if (warm?.unchanged) return warm.unchanged;
+      const request = { ...given, ...warm?.request } as typeof given;
       const each = hasTargets(request.data) ? await import('./learn-each.ts') : undefined;
       // TypeScript cannot relate a kind to its data: only samples have targets.
-      const own = (together ? undefined : each)?.learnEach(learn as never, {
-        model: model.name,
-        state,
-      }) as typeof train | undefined;
+      const own = together ? undefined : each?.learnEach(learn as never, { model: name, state });
       const asked = withCut(session, { ...request, options }, cutBy);
-      const learnt = await (own ?? learn)(session, asked);
-      const { run, facts: learntFacts, tensors: places, judge, ...found } = learnt;
-      const data: Dataset = request.data;
-      const facts = { ...(data.kind === 'samples' && columnFacts(data)), ...learntFacts };
-      const tensors = isList(places) ? places : tensorsOf(state, facts, places);
-      const unscored = { model: model.name, facts, tensors };
+      const learnt = await ((own as typeof train | undefined) ?? learn)(session, asked);
+      const { run, facts, tensors, judge, ...found } = learnt;
+      const fitted = assembleModel({ name, state }, request.data, { facts, tensors });
+      const unscored = (await warm?.finish(fitted)) ?? fitted;
       if (judge !== undefined || request.test !== undefined) await session.arrived?.(unscored);
       const { facts: more, metrics = {}, ...judged } = judge ? await judge() : (found as Judgement);
-      const trained = { ...unscored, facts: { ...facts, ...more } };
+      const trained = { ...unscored, facts: { ...unscored.facts, ...more } };
       const one = test ?? model.evaluate;
       const score = each && one ? (each.scoreEach(one as never) as unknown as typeof one) : one;
       const tested = score && request.test && (await score(session, trained, request.test));
-      return {
-        ...unlimited,
-        ...found,
-        ...judged,
-        trained,
-        metrics: { ...metrics, ...tested },
-        ...reportOf(run),
-      };
+      const report = { trained, metrics: { ...metrics, ...tested }, ...reportOf(run) };
+      return { ...unlimited, ...found, ...judged, ...report };
     },
     ...memoryRulesOf(table, { mustNotSpill, needs, writes, cutBy, perColumn }),
     ...anew,

@@ -26,7 +26,9 @@ export async function trainFinite(
   });
   // A user's program may lack an objective.
   const isOwn = 'program' in outcome.trained.facts;
-  if (Number.isFinite(outcome.objective) || isOwn) return outcome;
+  // So does a warm start that leaves its model as it is.
+  const isUnchanged = outcome.clocks === 0 && outcome.passes === 0;
+  if (Number.isFinite(outcome.objective) || isOwn || isUnchanged) return outcome;
   const rule = `the objective must be a finite number, got ${outcome.objective}`;
   throw new SystemError('ERR_NOT_FINITE', `${rule}: ${cause}`);
 }

@@ -132,6 +132,8 @@ export type TrainRequest<Data, Values = ModelOptions> = {
   readonly audit: boolean;
   /** The model for a warm start. It is of the same kind, and every host has its tensors. */
   readonly from?: TrainedModel;
+  /** In a warm start on a table: 1 for each column that the saved model lacked, else 0. */
+  readonly newColumns?: Uint8Array;
 };
 
 export type TrainOutcome = {

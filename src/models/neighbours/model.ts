@@ -14,7 +14,10 @@ import type { Learnt } from '../contract/learnt.ts';
 import { judgedClasses } from '../contract/judged.ts';
 import { labelsFor, taskOf } from '../contract/labels.ts';
 import type { Samples } from '../../data/dataset.ts';
-import type { Session, TrainRequest } from '../contract/model.ts';
+import { placeIntegers } from '../../data/lists.ts';
+import type { Arena } from '../../memory/arena.ts';
+import type { Axes, Remapping } from '../contract/axes.ts';
+import type { Session, TrainedModel, TrainRequest } from '../contract/model.ts';
 import { choice, flag, integer, type ValuesOf } from '../contract/options.ts';
 import type { Predictions } from '../contract/predictions.ts';
 import { bufferOf } from '../contract/run.ts';
@@ -75,6 +78,27 @@ function state(stored: Stored): void {
     stored.check(stored.texts('names').length === rows, `"names" must have ${rows} texts`);
   }
   if (stored.length('weights') > 0) stored.floats('weights', [rows]);
+}
+
+/** Renumbers the columns of points that are stored as lists of entries. */
+function remapEntries(arena: Arena, { tensors }: TrainedModel, { columns }: Remapping) {
+  return tensors.map((tensor) => {
+    if (tensor.name !== 'columns') return tensor;
+    const entries = arena.i32.subarray(tensor.at / 4, tensor.at / 4 + tensor.shape[0]!);
+    return {
+      ...tensor,
+      at: placeIntegers(
+        arena,
+        entries.map((column) => columns[column]!),
+      ),
+    };
+  });
+}
+
+function neighboursAxes({ facts }: TrainedModel): Axes {
+  const scaling = { centres: { column: 0 }, scales: { column: 0, initial: 1 } };
+  const points = !('entries' in facts) && { points: { column: 1 } };
+  return { tensors: { ...scaling, ...points }, remap: remapEntries, learnsFromOneClass: true };
 }
 
 type Request = TrainRequest<Samples, ValuesOf<typeof options>>;
@@ -143,6 +167,7 @@ export const neighbours = defineModel({
   },
   needs: neighboursBytes,
   state,
+  axes: neighboursAxes,
   sampleWeights: { scale: 'counts' },
   train: keepRows,
   async evaluate(session, trained, data) {

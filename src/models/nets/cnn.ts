@@ -4,6 +4,7 @@
 //   (W ∗ x)[q] = Σ_t W[t] x[q + t]
 //
 // options.ts has the objective, description.ts and build.ts have the layers, learn.ts has the training.
+import { netAxes } from './axes.ts';
 import type { ImageShape, Samples } from '../../data/dataset.ts';
 import { defineModel } from '../contract/define.ts';
 import type { Learnt } from '../contract/learnt.ts';
@@ -75,6 +76,7 @@ export const cnn = defineModel({
     return netBytes(sketched, options, designOf(data, given));
   },
   state: netState,
+  axes: netAxes,
   sampleWeights: { byClass: true },
   train: trainImages,
   defaultPasses: `${leastPasses}; more with few images`,

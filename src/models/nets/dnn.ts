@@ -1,6 +1,7 @@
 // dnn: a multilayer perceptron. Each unit applies an activation to a weighted sum of the previous layer's outputs.
 //
 // options.ts has the objective, learn.ts the training.
+import { netAxes } from './axes.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Samples } from '../../data/dataset.ts';
 import { defineModel } from '../contract/define.ts';
@@ -59,6 +60,7 @@ export const dnn = defineModel({
     return netBytes(sketched, options, designOf(options));
   },
   state: netState,
+  axes: netAxes,
   sampleWeights: { byClass: true },
   train(session, request: Request) {
     const { data, options: given } = request;

@@ -148,7 +148,8 @@ async function factsFor(
   checkShape(from, 'activation', own.activation);
   // Another loss can change the number of outputs: for two classes, the logistic loss has one and softmax has two.
   if (known.outputs !== own.outputs) checkShape(from, 'loss', own.loss);
-  return { ...own, mean, deviation };
+  // A network that centres its columns cannot read sparse rows, however many columns the batch adds.
+  return { ...own, mean, deviation, sparse: own.sparse && known.sparse };
 }
 
 /** Returns a function that reads the recorded losses of a pass; undefined if passes were not evaluated. */

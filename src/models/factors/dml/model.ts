@@ -184,6 +184,9 @@ export const dml = defineModel({
     stored.floats('matrix', [rank, features]);
     stored.floats('scales', [features]);
   },
+  axes: () => ({
+    tensors: { matrix: { column: 1, keepsAbsent: true }, scales: { column: 0, initial: 1 } },
+  }),
   async train(session, request) {
     const { data, options: given, seed, from } = request;
     const { partitions, ...limits } = limitsOf(session, request, usualLimits);
@@ -203,7 +206,7 @@ export const dml = defineModel({
           };
     // Every host has all rows, and finds the same result.
     const alone = { ...session, world: soloWorld(session.host.threads) };
-    const [scales, means] = await scalesOf(alone, data, given.standardize);
+    const [scales, means] = await scalesOf(alone, data, given.standardize, from);
     const axes = await begin(session, data, { rank, scales, means, partitions });
     const first = from === undefined ? axes : tensorAt(from, 'matrix');
     const own = { rank, lambda, margin, ...pairs, scales, axes, first, sized: from !== undefined };

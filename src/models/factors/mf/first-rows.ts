@@ -36,7 +36,7 @@ import { call } from '../../call.ts';
 import { idsOf, makePiece, partRange } from './spread.ts';
 
 /** Address of a tensor, which is loaded first if it is still on disk. 0 if the model has no such tensor. */
-function placed(arena: Arena, { tensors }: TrainedModel, name: string): number {
+export function loadTensor(arena: Arena, { tensors }: TrainedModel, name: string): number {
   const tensor = tensors.find((one) => one.name === name);
   if (tensor?.files === undefined) return tensor?.at ?? 0;
   const at = arena.allocate(bytesOf(tensor) + 16);
@@ -49,13 +49,13 @@ function placed(arena: Arena, { tensors }: TrainedModel, name: string): number {
 export function firstRowsOf({ host }: Session, from: TrainedModel, data: Ratings): FirstRows {
   const { arena } = host;
   const sideOf = (side: Side): FirstSide => {
-    const places = knownIds(arena, from, data, side);
+    const places = knownIds(from, data, side);
     const known = arena.allocate(places.byteLength + 16);
     arena.i32.set(places, known / 4);
     return {
       known,
-      factors: placed(arena, from, `${side}s`),
-      biases: placed(arena, from, `${side}Bias`),
+      factors: loadTensor(arena, from, `${side}s`),
+      biases: loadTensor(arena, from, `${side}Bias`),
     };
   };
   return { user: sideOf('user'), item: sideOf('item'), mean: factsOf(from).mean };
@@ -73,16 +73,15 @@ export function beginPart(
   const { count: n, ids } = idsOf(ctx, side, part);
   const { skip, columns } = ctx.state.shape;
   const unit = 1 / Math.sqrt(scale);
-  const [bias, shift] = side === 'user' ? [0, from.mean - resultOf(ctx, 'mean')] : [1, 0];
   call(ctx, 'mf_begin', {
     ...from[side],
     n,
     lanes: columns,
     skip,
     rank,
-    bias,
+    bias: side === 'user' ? 0 : 1,
     unit,
-    shift,
+    shift: 0,
     ids,
     rows,
   });

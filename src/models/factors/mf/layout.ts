@@ -23,7 +23,7 @@ export type FirstSide = {
 export type FirstRows = {
   readonly user: FirstSide;
   readonly item: FirstSide;
-  /** The mean to which the model's biases are added. */
+  /** The model's mean, which a warm start keeps. */
   readonly mean: number;
 };
 

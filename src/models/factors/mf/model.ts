@@ -4,7 +4,7 @@
 //   implicit    Σ_(u,i) c_ui (t_ui − p_u·q_i)² + λ (Σ_u ‖p_u‖² + Σ_i ‖q_i‖²)     over all pairs
 //               c_ui = 1 + a r_ui, t_ui = 1 where r_ui > 0, else c = 1 and t = 0
 //               (Hu, Koren and Volinsky 2008)
-//   warm start  known users and items keep the model's factors and biases; new ones are initialised as usual
+//   warm start  known users and items begin with the model's rows; update.ts merges the result with the model
 //   solvers     sgd on a rotation schedule: src/models/factors/mf/sgd.ts
 //               als and ccd, row by row: src/models/factors/mf/rows/program.ts
 import type { Ratings } from '../../../data/dataset.ts';
@@ -33,6 +33,7 @@ import {
 } from './options.ts';
 import {
   factsOf,
+  fitOf,
   mfState,
   packRows,
   ratingFactors,
@@ -77,15 +78,17 @@ async function countFacts(session: Session, done: RunResult, data: Ratings) {
   return { itemRatings, userRated: await packRated(session, counts, users) };
 }
 
-async function train(session: Session, request: MfRequest): Promise<Learnt> {
+/** The lowest and the highest rating, including those of a warm start's model. */
+function findRange({ minimum, maximum }: Ratings, from: TrainedModel | undefined) {
+  const saved = from ? factsOf(from) : { minimum, maximum };
+  return [Math.min(minimum, saved.minimum), Math.max(maximum, saved.maximum)] as const;
+}
+
+async function trainBatch(session: Session, request: MfRequest) {
   const { data, test, seed, audit, from } = request;
   const chosen = programOptions(request);
   const { solver, options: own } = chosen;
-  warnOfAlike(session, data, own.implicit);
-  if (from !== undefined) {
-    checkShape(from, 'rank', own.rank);
-    checkShape(from, 'bias', own.bias);
-  }
+  if (from === undefined) warnOfAlike(session, data, own.implicit);
   const options = { ...own, ...(from !== undefined && { from: firstRowsOf(session, from, data) }) };
   const partitions = session.host.threads;
   const program = solver === 'sgd' ? mfSgd : mfRows;
@@ -95,7 +98,7 @@ async function train(session: Session, request: MfRequest): Promise<Learnt> {
     resultOf({ arena, buffer: (buffer) => bufferOf(done, buffer) }, name);
   const implicit = 'confidence' in options && options.confidence > 0;
   const { users, items, userBase, itemBase, columns } = data;
-  const [minimum, maximum] = implicit ? [0, 1] : [data.minimum, data.maximum];
+  const [minimum, maximum] = implicit ? [0, 1] : findRange(data, from);
   const { rank, bias } = options;
   const mean = found('mean');
   const sizes: Facts = { mean, users, items, userBase, itemBase, minimum, maximum, rank, bias };
@@ -138,6 +141,27 @@ async function train(session: Session, request: MfRequest): Promise<Learnt> {
     },
     ...end,
   };
+}
+
+async function train(session: Session, request: MfRequest): Promise<Learnt> {
+  const { data, test, from } = request;
+  if (from === undefined) return trainBatch(session, request);
+  const { rank, bias, implicit } = programOptions(request).options;
+  checkShape(from, 'rank', rank);
+  checkShape(from, 'bias', bias);
+  const { planUpdate } = await import('./update.ts');
+  const merge = await planUpdate(session, from, data);
+  if (merge === undefined) return trainBatch(session, request);
+  checkShape({ facts: { implicit: fitOf(from).confidence > 0 } }, 'implicit', implicit);
+  const batch = await trainBatch(session, { ...request, test: undefined });
+  const trained = await merge({ model: 'mf', facts: batch.facts, tensors: batch.tensors });
+  const rmse = async (ratings: Ratings) => (await evaluate(session, trained, ratings))['rmse']!;
+  const metrics = {
+    ...batch.metrics,
+    ...(!implicit && { trainRmse: await rmse(data), ...(test && { rmse: await rmse(test) }) }),
+    ...(test && (await rankHere(session, trained, { data: test, seen: data, top: offered }))),
+  };
+  return { ...batch, facts: trained.facts, tensors: trained.tensors, metrics };
 }
 
 /**

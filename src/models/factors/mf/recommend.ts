@@ -218,11 +218,11 @@ async function ratedUsers(
   trained: TrainedModel,
 ): Promise<(user: number) => boolean> {
   const { users } = factsOf(trained);
-  if (trained.tensors.some(({ name }) => name === 'userIds')) return () => true;
   if (trained.facts['userRated'] !== undefined) {
     const rated = await ratedOf(trained, users);
     return (user) => rated[user] === 1;
   }
+  if (trained.tensors.some(({ name }) => name === 'userIds')) return () => true;
   const own = trained.tensors.filter(({ name }) => name === 'users' || name === 'userBias');
   return (user) =>
     own.some((tensor) => {

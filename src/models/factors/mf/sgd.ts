@@ -69,7 +69,8 @@ import { idsOf, makePiece, passItems, rowsOf, savedRows, showItems, sidePieces }
 /** Computes mean, standard deviation and step of the ratings. */
 function planUnits(ctx: Scheduler<MfOptions>): void {
   const { blocks, minimum } = ratingsOf(ctx);
-  const { mean, deviation } = spreadOfRatings(ctx);
+  const { mean: measured, deviation } = spreadOfRatings(ctx);
+  const mean = ctx.options.from?.mean ?? measured;
   // Avoids a division by zero if all ratings are equal.
   const scale = deviation > 1e-12 ? deviation : 1;
   const masks = ctx.buffer('chunkSteps') / 4;

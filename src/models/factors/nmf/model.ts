@@ -210,6 +210,7 @@ export const nmf = defineModel({
     stored.numbers('shares');
     stored.floats('parts', [rank, features]);
   },
+  axes: () => ({ tensors: { parts: { column: 1, keepsAbsent: true } } }),
   sampleWeights: { scale: 'given' },
   train: trainRows,
   ...codingBy({ name: 'part', count: 'rank', tensor: 'parts', solve }),

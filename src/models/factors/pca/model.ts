@@ -6,6 +6,7 @@
 // the model's components.
 import { partitionsFor } from '../../../base/world.ts';
 import type { Samples } from '../../../data/dataset.ts';
+import { findTensor, viewFloats } from '../../contract/axes.ts';
 import { checkShape, tensorAt } from '../../contract/begin.ts';
 import { defineModel } from '../../contract/define.ts';
 import type { Learnt } from '../../contract/learnt.ts';
@@ -53,17 +54,19 @@ type Request = TrainRequest<Samples, ValuesOf<typeof options>>;
 const [usual, sharedMost] = [10, 100];
 
 /** Writes the column scales and means to the arena, and computes the total variance. */
-async function placeColumns(session: Session, data: Samples, standardize: boolean) {
+async function placeColumns(session: Session, { data, from, options: { standardize } }: Request) {
   const { arena } = session.host;
   const { means, deviations } = await spreadOf(session, data);
   const remedy = '--standardize makes all columns count alike';
-  if (!standardize) tellOfScales(session, data, { deviations, remedy });
+  if (!standardize && from === undefined) tellOfScales(session, data, { deviations, remedy });
   const place = (values: Float64Array) => {
     const at = arena.allocate((values.length + 4) * 4);
     arena.f32.set(values, at / 4);
     return at;
   };
-  const scales = columnScales(data, { deviations, standardize });
+  const scales = from
+    ? Float64Array.from(viewFloats(arena, findTensor(from, 'scales')!))
+    : columnScales(data, { deviations, standardize });
   const total = deviations.reduce((sum, x, j) => sum + (x * scales[j]!) ** 2, 0);
   // Dense numbers are centred before they are multiplied. Bytes and sparse rows are not, so that zeros stay 0.
   const origin = data.storage === 'f32' ? means : new Float64Array(data.columns);
@@ -134,7 +137,7 @@ async function train(session: Session, request: Request): Promise<Learnt> {
   const isShare = wanted !== undefined && wanted < 1;
   const asked = isShare ? 0 : atMostColumns(data, { option: 'components', wanted, usual });
   if (from !== undefined) checkShape(from, 'components', asked);
-  const { total, ...places } = await placeColumns(session, data, given.standardize);
+  const { total, ...places } = await placeColumns(session, request);
   const first = from === undefined ? 0 : tensorAt(from, 'components');
   const search = { first, ...limits, seed, partitions, ...places };
   const rest = (data.rows - 1) / data.rows;
@@ -221,6 +224,10 @@ export const pca = defineModel({
     stored.floats('means', [features]);
     stored.floats('scales', [features]);
   },
+  // Components must stay orthonormal, so absent columns cannot keep their values.
+  axes: () => ({
+    tensors: { components: { column: 1 }, means: { column: 0 }, scales: { column: 0, initial: 1 } },
+  }),
   train,
   async predict(session, trained, data) {
     const places = placesOf(trained);

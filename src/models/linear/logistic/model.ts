@@ -4,6 +4,7 @@
 //   gap         (objective − dual) / objective: an upper bound on the relative distance from the optimum
 //   solver      src/models/linear/logistic/solver/program.ts
 //   warm start  weights and intercept, for one λ; a path begins at its first λ, where weights are 0
+import { linearAxes } from '../axes.ts';
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import { largestGap, type ValuesOf } from '../../contract/options.ts';
@@ -180,6 +181,7 @@ export const logistic = defineModel({
   cutBy: (data, { l1Ratio, updates }) =>
     l1Ratio === 0 && updates === 'joint' ? fewLanes(data) : undefined,
   state: logisticState,
+  axes: linearAxes,
   perColumn: {},
   train: estimating(
     standardizing(

@@ -7,6 +7,7 @@
 //               two classes: ../logistic/solver/program.ts, by odds.ts
 //               wide sparse rows on several hosts: ../logistic/solver/program.ts, which spreads the vectors over them.
 //               A single host keeps the vectors whole, in f32: that takes half the time and half the memory.
+import { linearAxes } from '../axes.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { partitionsFor, soloWorld, type World } from '../../../base/world.ts';
 import type { Samples } from '../../../data/dataset.ts';
@@ -316,6 +317,7 @@ export const mlr = defineModel({
   shuffles: ({ solver }, execution) => solver === 'sgd' && canDrift(execution),
   spreads: canSpread,
   state: mlrState,
+  axes: linearAxes,
   perColumn: {},
   sampleWeights: { byClass: true },
   train: estimating(

@@ -15,6 +15,7 @@ import { exposuresOf } from '../../contract/row-columns.ts';
 import { rowsHere } from '../../rows.ts';
 import { endsAround, predictedBy, type LineInterval } from '../one-row.ts';
 import type { Explainer } from '../../explain/explanation.ts';
+import { linearAxes } from '../axes.ts';
 import { lassoState } from '../stored.ts';
 import { explainLines } from './explain.ts';
 import { lineOfNumber } from './lines.ts';
@@ -163,6 +164,7 @@ export function withInterval<
 /** The parts of `defineModel` for a model with the tensor `weights` and the fact `intercept`. */
 export const linearNumbers = {
   ...({ input: 'samples', labels: 'number', state: lassoState } as const),
+  axes: linearAxes,
   predict: numbersHere,
   evaluate: (session: Session, trained: TrainedModel, data: Samples): Promise<Metrics> =>
     'loss' in trained.facts

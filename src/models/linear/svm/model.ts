@@ -9,7 +9,8 @@
 //   warm start  weights and intercepts: kept until better ones are found; squares.ts starts from them
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../data/dataset.ts';
-import { tensorAt } from '../../contract/begin.ts';
+import { linearAxes } from '../axes.ts';
+import { checkShape, tensorAt } from '../../contract/begin.ts';
 import { oneHostFor } from '../shared/several-hosts.ts';
 import { defineModel } from '../../contract/define.ts';
 import type { Learnt } from '../../contract/learnt.ts';
@@ -150,6 +151,17 @@ export const svm = defineModel({
     }) +
     (options.multiClass === 'coupled' ? coupleBytes(sketched.data) : 0),
   state: svmState,
+  startsAnew: ({ kernel }) => (kernel === 'linear' ? undefined : '--kernel rbf begins anew'),
+  axes(from, { multiClass }) {
+    const { kernel = 'linear', together, classes } = from.facts;
+    checkShape({ facts: { kernel } }, 'kernel', 'linear');
+    // For two classes, only Crammer–Singer has weights for each class.
+    if ((classes as string[]).length === 2 && together !== (multiClass === 'crammer-singer')) {
+      const saved = together === true ? 'crammer-singer' : 'coupled';
+      checkShape({ facts: { 'multi-class': saved } }, 'multi-class', multiClass);
+    }
+    return linearAxes(from);
+  },
   perColumn: { keepsAll: ({ kernel }) => kernel !== 'linear' },
   train: trainAny,
   explain: explainSvm,

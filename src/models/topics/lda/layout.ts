@@ -17,7 +17,7 @@
 //   the word-topic table is spread over the hosts: words.ts
 //   buffers `lentRows`, `lentLengths`, `lentEntries`    the table plus a warm-start model's counts: sampler.ts
 //   buffer `totals`    n_k, as of the end of the last stratum; `copies`: G copies of it, one for each part
-import type { FirstTopics } from '../shared/first-topics.ts';
+import type { FirstTopics } from '../shared/trained-topics.ts';
 import type { Corpus } from '../../../data/dataset.ts';
 import { SystemError } from '../../../base/errors.ts';
 import type { BufferSpec, Context, PushContext, Setup } from '../../../program/program.ts';

@@ -4,7 +4,7 @@
 //
 //   objective   log p(w, z) / M, the joint log-likelihood per token: `formula` below
 //   trained     φ_kw = (n_kw + β) / (n_k + Vβ)      θ_dk = (n_dk + α_k) / (N_d + Σα)
-//   warm start  the tokens' initial topics are drawn from the model's word counts; α and β are not taken over
+//   warm start  the model's word counts guide the topics, and are kept: ../shared/first-topics.ts
 //
 // The program is in program.ts, its two samplers in sampler.ts.
 import { SystemError } from '../../../base/errors.ts';
@@ -29,13 +29,14 @@ import { lockStepOnly } from '../../contract/unused.ts';
 import { isShared, isSpread } from '../../contract/windows.ts';
 import { coherence } from '../shared/coherence.ts';
 import { countNames } from '../shared/filed-counts.ts';
-import { firstTopicsOf } from '../shared/first-topics.ts';
+import { addSavedCounts, firstTopicsOf } from '../shared/first-topics.ts';
 import { borrowed } from '../shared/placed.ts';
 import { pageOf, reportTopics } from '../shared/report/report.ts';
 import { heldOut, predictTopics, type HeldOut, type Reading } from '../shared/run.ts';
 import { ldaState } from '../shared/stored.ts';
 import { gridMin, result, resultsOf } from './layout.ts';
 import {
+  defaultBeta,
   defaultPasses,
   options,
   programOptions,
@@ -123,10 +124,8 @@ async function trainTopics(session: Session, request: LdaRequest): Promise<Topic
   const { data, seed, audit } = request;
   const { from, partitions = partitionsFor(session.world, gridMin) } = request;
   const asked = programOptions(request, partitions);
-  const ldaOptions = {
-    ...asked,
-    ...(from && { from: firstTopicsOf(session, from, { data, topics: asked.topics }) }),
-  };
+  const first = from && (await firstTopicsOf(session, from, { data, topics: asked.topics }));
+  const ldaOptions = { ...asked, ...(first && { from: first }) };
   // Estimated single-thread time of a stratum, at 65 ns per token.
   const stepNs = (65 * data.tokens) / partitions;
   const ask = { data, seed, audit, partitions, options: ldaOptions, stepNs };
@@ -143,14 +142,11 @@ async function trainTopics(session: Session, request: LdaRequest): Promise<Topic
     particles: request.options.particles,
     ...dataFacts(data),
   };
-  const trained: TrainedModel = {
-    model: 'lda',
-    facts,
-    tensors: await countTensors(session, done, data),
-  };
+  const batch = { model: 'lda', facts, tensors: await countTensors(session, done, data) };
+  const trained = first?.isPrior === true ? await addSaved(session, batch, request) : batch;
   return {
     run: done,
-    facts,
+    facts: trained.facts,
     tensors: trained.tensors,
     passes: ldaOptions.passes,
     judge: () =>
@@ -167,6 +163,21 @@ async function trainTopics(session: Session, request: LdaRequest): Promise<Topic
         };
       }),
   };
+}
+
+/** Adds the counts of a warm start's model. Its α and β stay too, unless the options set or fit them. */
+async function addSaved(session: Session, batch: TrainedModel, { from, options }: LdaRequest) {
+  const { tensors } = await wholeOf(session, batch, isOfWords);
+  const { alpha, beta, tokens } = from!.facts as Facts;
+  const isKept = options.optimizeInterval === 0;
+  const facts = {
+    ...batch.facts,
+    tokens: tokens + (batch.facts as Facts).tokens,
+    ...(isKept && options.alpha === undefined && { alpha }),
+    ...(isKept && options.beta === defaultBeta && { beta }),
+  };
+  const merged = addSavedCounts(session.host.arena, { from: from!, tensors }, 'word');
+  return { ...batch, facts, tensors: merged };
 }
 
 /** Copies a model that is spread over the hosts to every host. `isRead` selects the tensors to copy. */

@@ -6,6 +6,7 @@ import { pageOptions } from '../shared/report/report.ts';
 import type { LdaOptions, SamplerName } from './layout.ts';
 
 export const defaultPasses = 100;
+export const defaultBeta = 0.01;
 /** Σ α without --alpha. */
 const defaultAlphaSum = 10;
 const topicsMax = 1_000_000;
@@ -28,7 +29,11 @@ export const priorOptions = (alphaSum: number) => ({
     max: 1e6,
     defaultText: `${alphaSum} / topics`,
   }),
-  beta: number('prior weight β of each word in a topic', { default: 0.01, min: 1e-9, max: 1e6 }),
+  beta: number('prior weight β of each word in a topic', {
+    default: defaultBeta,
+    min: 1e-9,
+    max: 1e6,
+  }),
 });
 
 export const options = {

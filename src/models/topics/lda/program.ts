@@ -7,7 +7,7 @@
 //              far the copies differed from n_k
 //
 // The first pass assigns a topic to every token, from the counts of earlier tokens and a larger β; a warm start adds
-// the counts of its model.
+// the counts of its model, and for new documents in all later passes too (../shared/first-topics.ts).
 //
 // The seed determines the result: random numbers depend on (seed, pass, stratum, part), a part's copy does not see
 // changes of other parts, and copies are added in the order of parts. So the result is the same for any number of
@@ -101,7 +101,8 @@ function sampleBlock(ctx: LdaContext, block: number, { round }: { readonly round
   const copy = ctx.buffer('copies') + row * topics * 4;
   arena.copy(copy, ctx.buffer('totals'), topics * 4);
   const opens = round < ctx.options.windows * grid;
-  const given = opens ? ctx.options.from : undefined;
+  const { from } = ctx.options;
+  const given = opens || from?.isPrior === true ? from : undefined;
   if (given !== undefined) ctx.kernels.i32_add(topics, given.totals, copy);
   const plan = aimPlan(ctx, row, {
     totals: copy,

@@ -8,7 +8,7 @@ import { align, readAddress, writeAddress } from '../../../memory/address.ts';
 import type { Kernels } from '../../../memory/signatures.ts';
 import type { Context } from '../../../program/program.ts';
 import type { Range } from '../../../base/ranges.ts';
-import type { FirstTopics } from '../shared/first-topics.ts';
+import type { FirstTopics } from '../shared/trained-topics.ts';
 import {
   entriesBefore,
   line,
@@ -149,7 +149,7 @@ const planned = { rows: 5, marks: 11 } as const;
 
 /**
  * Runs `sample` on a range of a block's words, with the warm-start model's counts temporarily added to their counts.
- * Used in the first pass of a warm start (assembly/lda/begin.ts).
+ * Used in a warm start (assembly/lda/begin.ts).
  */
 export function withCounts(
   ctx: LdaContext,

@@ -48,7 +48,10 @@ type Source = { readonly arena: Arena; readonly data: Corpus; readonly staging: 
 type Segment = (block: CorpusBlock, first: number, last: number) => void;
 
 /** Loads a block's words and counts into memory if they are in a file. They stay valid until the next call. */
-function bring({ arena, data: { spill }, staging }: Source, block: CorpusBlock): CorpusBlock {
+export function bring(
+  { arena, data: { spill }, staging }: Source,
+  block: CorpusBlock,
+): CorpusBlock {
   if (spill === undefined) return block;
   const bytes = block.nonzeros * 4;
   const count = staging + padded(bytes);

@@ -22,7 +22,7 @@ import type { BufferSpec, Context, PushContext, Setup } from '../../../program/p
 import { countBuffer, openCounts } from '../../host-counts.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { ranges } from '../../../schedule/rotation.ts';
-import type { FirstTopics } from '../shared/first-topics.ts';
+import type { FirstTopics } from '../shared/trained-topics.ts';
 import { corpusOf, sumCells } from '../lda/layout.ts';
 import { align, writeAddress } from '../../../memory/address.ts';
 

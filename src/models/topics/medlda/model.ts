@@ -7,7 +7,7 @@
 //
 //   objective   `formula` below, for the saved counts and weights
 //   trained     φ, θ as in lda; η, the mean over the last passes of E[η | z, λ]
-//   warm start  initial topics are drawn from the trained model's word counts; η starts at its weights
+//   warm start  topics as in lda; η starts at the model's weights, and absent classes keep theirs
 //   predicted   argmax_t η_t·z̄. For an unseen document, z̄ is the mean over sweeps of several
 //               Gibbs chains, with φ from the summed counts of the last passes
 //
@@ -41,16 +41,16 @@ import {
 import { borrowed } from '../shared/placed.ts';
 import { pageOf, reportTopics } from '../shared/report/report.ts';
 import { countNames } from '../shared/filed-counts.ts';
-import { firstTopicsOf } from '../shared/first-topics.ts';
 import { medldaState } from '../shared/stored.ts';
 import { heldOut, placeMixtures } from '../shared/run.ts';
 import { chains } from '../shared/unseen.ts';
 import { result, resultsOf } from './layout.ts';
-import { checkClasses, tensorAt } from '../../contract/begin.ts';
+import { tensorAt } from '../../contract/begin.ts';
 import { classFacts, defineModel } from '../../contract/define.ts';
 import type { Learnt } from '../../contract/learnt.ts';
 import { defaultPasses, options, programOptions, type MedldaRequest } from './options.ts';
 import { medldaRotation } from './program.ts';
+import { openUpdate } from './update.ts';
 import { saidOf, setText } from './said.ts';
 import { labelsIn, labelsOf, placeSets, scoreSets } from './sets.ts';
 import { truthOf } from '../../contract/evaluate.ts';
@@ -79,7 +79,8 @@ function check({ data }: MedldaRequest): void {
 function labelledRequest({ host }: Session, request: MedldaRequest) {
   const { data } = request;
   if (data.sets === undefined) return { request, sets: 0 };
-  const classes = labelsIn(data);
+  const known = (request.from?.facts['classes'] ?? []) as readonly string[];
+  const classes = [...new Set([...known, ...labelsIn(data)])];
   const sets = placeSets(host.arena, data, classes);
   return { request: { ...request, data: { ...data, classes } }, sets };
 }
@@ -90,18 +91,9 @@ async function train(session: Session, given: MedldaRequest): Promise<Learnt> {
   check(request);
   const { data, seed, audit } = request;
   const { from } = request;
-  if (from !== undefined) checkClasses(from, data.classes);
   const asked = programOptions(request);
-  const program = {
-    ...asked,
-    sets,
-    ...(from && {
-      from: {
-        ...firstTopicsOf(session, from, { data, topics: asked.topics }),
-        weights: tensorAt(from, 'class_weights'),
-      },
-    }),
-  };
+  const warm = from && (await openUpdate(session, from, { data, given: given.data, ...asked }));
+  const program = { ...asked, sets, ...(warm && { from: warm.first }) };
   const { partitions = partitionsFor(world, gridMin) } = request;
   const done = await run(session, medldaRotation, {
     data,
@@ -125,14 +117,14 @@ async function train(session: Session, given: MedldaRequest): Promise<Learnt> {
   };
   const shape = [data.classes.length, topics];
   const weights: Tensor = { name: 'class_weights', shape, at: buffer('weights') };
-  const tensors = [...countTensors(done, host, data), weights];
-  const trained: TrainedModel = { model: 'medlda', facts, tensors };
+  const batch = { model: 'medlda', facts, tensors: [...countTensors(done, host, data), weights] };
+  const trained: TrainedModel = warm?.merge(batch) ?? batch;
   const objective = results[result.objective]!;
   const others = { drift: results[result.drift]!, ...auditMetrics(done) };
   return {
     run: done,
-    facts,
-    tensors,
+    facts: trained.facts,
+    tensors: trained.tensors,
     passes: program.passes,
     async judge() {
       const counts = { placed: placedTopics(session, trained), data };

@@ -70,6 +70,24 @@ type Sampling = {
   readonly round: number;
 };
 
+/** Adds or subtracts the counts of a warm start's model: those of the words [low, high), and the totals at `copy`. */
+function addPrior(
+  ctx: MedldaContext,
+  { low, high, copy }: Readonly<Record<'low' | 'high' | 'copy', number>>,
+  sign: 1 | -1,
+): void {
+  const { from, topics } = ctx.options;
+  if (from?.isPrior !== true) return;
+  const { i32 } = ctx.arena;
+  const [table, width] = [ctx.buffer('wordRows') / 4, rowBytesOf(ctx.options) / 4];
+  for (let word = low; word < high; word++) {
+    for (let at = i32[from.starts / 4 + word]!; at < i32[from.starts / 4 + word + 1]!; at++) {
+      i32[table + word * width + i32[from.topics / 4 + at]!]! += sign * i32[from.counts / 4 + at]!;
+    }
+  }
+  for (let k = 0; k < topics; k++) i32[copy / 4 + k]! += sign * i32[from.totals / 4 + k]!;
+}
+
 function sampleBlock(ctx: MedldaContext, block: number, { opening, round }: Sampling): Found {
   const { partitions: grid, kernels, arena, options, state } = ctx;
   const [row, column] = [Math.floor(block / grid), block % grid];
@@ -81,6 +99,7 @@ function sampleBlock(ctx: MedldaContext, block: number, { opening, round }: Samp
   const prng = streamOf(ctx, round, row);
   const [low, high] = [blockStart(ctx, column), blockStart(ctx, column + 1)];
   let changed = 0;
+  if (!opening) addPrior(ctx, { low, high, copy }, 1);
   for (const { first, last } of callsOf(ctx, documentsOf(ctx, row))) {
     const [stateLow, stateHigh] = [prng.uint32(), prng.uint32()];
     const own = [first, last, low, high, stateLow, stateHigh, state.plan] as const;
@@ -106,6 +125,7 @@ function sampleBlock(ctx: MedldaContext, block: number, { opening, round }: Samp
       });
     }
   }
+  if (!opening) addPrior(ctx, { low, high, copy }, -1);
   ctx.share('copies', row * options.topics * 4, options.topics * 4);
   const to = workerNear(ctx, grid, (row + grid - 1) % grid);
   shareWords(ctx, column, { name: 'wordRows', to });

@@ -1,52 +1,124 @@
-// Warm start: maps a trained model's word counts to the vocabulary of the new data. The first pass draws the tokens'
-// initial topics from these counts (assembly/lda/begin.ts). Words that the model does not know get their topics from
-// the rest of the document.
+// Warm start of topic models. The batch's vocabulary begins with that of the saved model. The first pass draws the
+// tokens' initial topics from the saved word counts (assembly/lda/begin.ts); new words get theirs from the rest of the
+// document.
+//
+// Usually the batch has new documents. The saved counts then stay a prior in all passes, and the result is their sum
+// with the batch's counts: absent words keep theirs. But if the batch has each word at least as often as the model, it
+// is taken to include the earlier documents, as when an interrupted training goes on. Its counts replace the saved ones.
+import { together } from '../../../base/together.ts';
 import type { Corpus } from '../../../data/dataset.ts';
-import { checkShape, knownWords, tensorAt } from '../../contract/begin.ts';
-import type { Session, TrainedModel } from '../../contract/model.ts';
+import { placeIntegers } from '../../../data/lists.ts';
+import type { Arena } from '../../../memory/arena.ts';
+import { findTensor } from '../../contract/axes.ts';
+import { checkShape, refuseWarmStart, tensorAt } from '../../contract/begin.ts';
+import type { Session, Tensor, TrainedModel } from '../../contract/model.ts';
+import { bring, stagingBytes } from '../lda/windows.ts';
+import type { FirstTopics } from './trained-topics.ts';
 
-/** Addresses of i32 arrays. The entries of word w are starts[w] … starts[w + 1] − 1. */
-export type FirstTopics = {
-  readonly starts: number;
-  readonly topics: number;
-  readonly counts: number;
-  /** n_k over all words of the model. */
-  readonly totals: number;
-  /** Number of entries of all words. */
-  readonly entries: number;
-};
+function viewIntegers({ i32 }: Arena, model: Pick<TrainedModel, 'tensors'>, name: string) {
+  const { at, shape } = findTensor(model, name)!;
+  return i32.subarray(at / 4, at / 4 + shape[0]!);
+}
 
-/** @throws ERR_CONFIG if the model has a different number of topics */
-export function firstTopicsOf(
-  { host }: Session,
+/** The number of tokens of each word, over all hosts. */
+async function countTokens({ host: { arena }, world }: Session, data: Corpus) {
+  const { i32 } = arena;
+  const tokens = new Float64Array(data.words);
+  const mark = arena.mark();
+  const staging = arena.allocate(stagingBytes(data));
+  for (const block of data.blocks) {
+    const { documents, rowStart, index, count } = bring({ arena, data, staging }, block);
+    for (let at = i32[rowStart / 4]!; at < i32[rowStart / 4 + documents]!; at++) {
+      tokens[i32[index / 4 + at]!]! += i32[count / 4 + at]!;
+    }
+  }
+  arena.release(mark);
+  const all = await together(world, 'tokens', (talk) => talk.gather(new Uint8Array(tokens.buffer)));
+  const sums = new Float64Array(data.words);
+  for (const bytes of all) {
+    new Float64Array(bytes.slice().buffer).forEach((count, word) => (sums[word]! += count));
+  }
+  return sums;
+}
+
+/** @throws ERR_CONFIG if the model has a different number of topics, or none of the batch's words */
+export async function firstTopicsOf(
+  session: Session,
   from: TrainedModel,
   { data, topics: wanted }: { readonly data: Corpus; readonly topics: number },
-): FirstTopics {
+): Promise<FirstTopics> {
   checkShape(from, 'topics', wanted);
-  const { arena } = host;
-  const { i32 } = arena;
-  const [wordStarts, wordTopics, wordCounts] = ['starts', 'topics', 'counts'].map(
-    (name) => tensorAt(from, `word_${name}`) / 4,
-  ) as [number, number, number];
-  const rangeOf = (word: number) =>
-    word < 0
-      ? ([0, 0] as const)
-      : ([i32[wordStarts + word]!, i32[wordStarts + word + 1]!] as const);
-  const known = knownWords(from, data);
-  const starts = arena.allocate((data.words + 1) * 4);
-  let entries = 0;
-  known.forEach((word, own) => {
-    i32[starts / 4 + own] = entries;
-    const [first, last] = rangeOf(word);
-    entries += last - first;
+  const { arena } = session.host;
+  const saved = viewIntegers(arena, from, 'word_starts');
+  const counts = viewIntegers(arena, from, 'word_counts');
+  const [words, entries] = [saved.length - 1, counts.length];
+  const tokens = (await countTokens(session, data)).subarray(0, words);
+  if (tokens.every((count) => count === 0)) {
+    const rule = `no word of the data is one of the model's ${words}`;
+    refuseWarmStart(rule);
+  }
+  const countSaved = (word: number) =>
+    counts.subarray(saved[word], saved[word + 1]).reduce((sum, count) => sum + count, 0);
+  const starts = new Int32Array(data.words + 1).fill(entries);
+  starts.set(saved);
+  return {
+    starts: placeIntegers(arena, starts),
+    topics: tensorAt(from, 'word_topics'),
+    counts: tensorAt(from, 'word_counts'),
+    totals: tensorAt(from, 'topic_totals'),
+    entries,
+    isPrior: tokens.some((count, word) => count < countSaved(word)),
+  };
+}
+
+/** Names of the tensors of counts by word: their prefix, and the tensor with their sums. */
+const totalsNames = { word: 'topic_totals', mean: 'mean_totals' } as const;
+
+/** Adds the saved counts, times `factor`, to the trained ones. This host must have the counts of all words. */
+export function addSavedCounts(
+  arena: Arena,
+  { from, tensors }: { readonly from: TrainedModel; readonly tensors: readonly Tensor[] },
+  name: keyof typeof totalsNames,
+  factor = 1,
+): readonly Tensor[] {
+  const [trained, saved] = [{ tensors }, from].map((model, i) => {
+    const view = (part: string) => viewIntegers(arena, model, `${name}_${part}`);
+    const lists = { starts: view('starts'), topics: view('topics'), counts: view('counts') };
+    return { ...lists, factor: i === 0 ? 1 : factor };
   });
-  i32[starts / 4 + data.words] = entries;
-  const [topics, counts] = [arena.allocate(entries * 4 + 16), arena.allocate(entries * 4 + 16)];
-  known.forEach((word, own) => {
-    const [first, last] = rangeOf(word);
-    const to = i32[starts / 4 + own]!;
-    i32.copyWithin(topics / 4 + to, wordTopics + first, wordTopics + last);
-    i32.copyWithin(counts / 4 + to, wordCounts + first, wordCounts + last);
+  const starts = new Int32Array(trained!.starts.length);
+  const topics = new Int32Array(trained!.topics.length + saved!.topics.length);
+  const counts = new Int32Array(topics.length);
+  const totals = new Int32Array(findTensor(from, totalsNames[name])!.shape[0]!);
+  let end = 0;
+  for (let word = 0; word + 1 < starts.length; word++) {
+    const sums = new Map<number, number>();
+    for (const lists of [trained!, saved!]) {
+      for (let at = lists.starts[word] ?? 0; at < (lists.starts[word + 1] ?? 0); at++) {
+        const count = Math.max(1, Math.round(lists.factor * lists.counts[at]!));
+        sums.set(lists.topics[at]!, (sums.get(lists.topics[at]!) ?? 0) + count);
+      }
+    }
+    for (const [topic, count] of [...sums].sort(([a], [b]) => a - b)) {
+      if (totals[topic]! + count >= 2 ** 31) {
+        const rule = `a topic has fewer than ${2 ** 31} tokens, and topic ${topic} would get more`;
+        refuseWarmStart(rule, 'begin without the model');
+      }
+      topics[end] = topic;
+      counts[end++] = count;
+      totals[topic]! += count;
+    }
+    starts[word + 1] = end;
+  }
+  const merged = new Map([
+    [`${name}_starts`, starts],
+    [`${name}_topics`, topics.subarray(0, end)],
+    [`${name}_counts`, counts.subarray(0, end)],
+    [totalsNames[name], totals],
+  ]);
+  return tensors.map((tensor) => {
+    const values = merged.get(tensor.name);
+    if (values === undefined) return tensor;
+    return { ...tensor, shape: [values.length], at: placeIntegers(arena, values) };
   });
-  return { starts, topics, counts, totals: tensorAt(from, 'topic_totals'), entries };
 }

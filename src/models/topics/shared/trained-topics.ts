@@ -47,3 +47,16 @@ export type WordTopics = TopicCounts & {
 
 /** Topic counts n_dk of the training documents, sparse by document. */
 export type DocTopics = TopicCounts & { readonly documents: number };
+
+/** The counts of a warm start's model, as addresses of i32 arrays. */
+export type FirstTopics = {
+  readonly starts: number;
+  readonly topics: number;
+  readonly counts: number;
+  /** n_k over all words of the model. */
+  readonly totals: number;
+  /** Number of entries of all words. */
+  readonly entries: number;
+  /** True if the counts stay a prior in all passes, and are added to the result. */
+  readonly isPrior: boolean;
+};

@@ -46,6 +46,7 @@ import { bufferOf, cellsOf, run } from '../../contract/run.ts';
 import { evaluateTrees, predictTrees } from '../predict.ts';
 import { scoresAt } from '../score.ts';
 import { openGroups } from '../groups.ts';
+import { remapTrees } from '../remap.ts';
 import { treesState, treeTensors, type TreesFacts } from '../stored.ts';
 import { firstTrees, openTable, treeWeights } from '../table.ts';
 import { boostGrow } from './program.ts';
@@ -495,6 +496,8 @@ export const boosting = defineModel({
     return binned + rows * (16 * outputs + 4 * sketched.threads);
   },
   state: treesState,
+  // The trees of the classes alternate, so their number is fixed.
+  axes: () => ({ remap: remapTrees, fixedClasses: true }),
   sampleWeights: treeWeights,
   train: seeing(async (session, request) => {
     const { seed } = request;

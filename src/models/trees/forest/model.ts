@@ -22,6 +22,7 @@ import { evaluateTrees, predictTrees } from '../predict.ts';
 import { checkInterval, intervalOption } from '../../contract/number-loss.ts';
 import { classWeightOption, weightsInMemory, weightsOption } from '../../contract/weighing.ts';
 import { binnedBytes } from '../bins.ts';
+import { remapTrees } from '../remap.ts';
 import { treesState, treeTensors } from '../stored.ts';
 import { firstTrees, openTable, treeWeights } from '../table.ts';
 import { forestGrow, type GrowOptions } from './program.ts';
@@ -181,6 +182,7 @@ export const randomForest = defineModel({
   // The estimate includes only one thread's row lists: more threads grow trees only if memory is left.
   needs: (sketched) => binnedBytes(sketched, hasLists(sketched.data)) + sketched.data.rows * 33,
   state: treesState,
+  axes: () => ({ remap: remapTrees }),
   sampleWeights: treeWeights,
   train: seeing(async (session, request) => {
     const { data, options: given, seed, from, passes = Infinity } = request;

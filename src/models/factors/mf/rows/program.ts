@@ -67,10 +67,11 @@ const order = { each: 8, seeds: { user: 0, item: 0 } };
 /** Computes the mean and standard deviation of the ratings. The deviation sets the initial λ (penalty.ts). */
 function planUnits(ctx: Scheduler<RowsOptions>): void {
   const { mean, deviation } = spreadOfRatings(ctx);
+  const { implicit, bias, from } = ctx.options;
   const results = ctx.buffer('results') / 8;
   ctx.arena.f64.fill(0, results, results + resultsBytes / 8);
   setResults(ctx, {
-    mean: ctx.options.bias ? mean : 0,
+    mean: implicit ? 0 : (from?.mean ?? (bias ? mean : 0)),
     scale: deviation,
     lambda: lambdaFor(ctx.options, deviation > 0 ? deviation : 1),
     longest: longestRow(ctx),

@@ -200,10 +200,9 @@ export async function trainKernel(
   request: SvmRequest,
   how: { readonly width: number; train: TrainLinear; score: Score },
 ): Promise<Learnt> {
-  const { data, options, seed, from } = request;
+  const { data, options, seed } = request;
   if (session.world.size > 1)
     refuse('--kernel rbf compares all rows with some of them: use one host');
-  if (from !== undefined) refuse('--kernel rbf begins anew: leave the warm start out');
   const [scales, centres] = await scalesOf(session, data, options.standardize);
   const scaling = { centres, scales };
   const { gamma, lambda } = await choose(session, request, { ...how, scaling });

@@ -1,0 +1,99 @@
+// Renumbers the users and items of a warm start's batch by the ids of the saved model. New ids are appended. Integer
+// ids stay a range, which grows at either end, unless it would be mostly gaps: they then become texts.
+import type { Arena } from '../../memory/arena.ts';
+import type { IdTexts, Ratings } from '../dataset.ts';
+import type { Preprocessing } from '../preprocessing.ts';
+import { spanMax } from '../probe/ratings.ts';
+import { ownRatingReader } from '../rows/rating-reader.ts';
+import { placeIds, type Numbered } from './ids.ts';
+import { sideIn, type Side } from './rating-plans.ts';
+
+/** The ids of one side as texts, in the order of their rows. */
+function listIds({ u8 }: Arena, { size, base, texts }: Numbered): string[] {
+  if (texts === undefined) return Array.from({ length: size }, (_, row) => String(row + base));
+  const lines = Buffer.from(u8.slice(texts.at, texts.at + texts.bytes)).toString();
+  return lines.split('\n').slice(0, size);
+}
+
+/** The number of ratings of each user and of each item. */
+export function countRatings(arena: Arena, data: Ratings): Readonly<Record<Side, Int32Array>> {
+  const counts = { user: new Int32Array(data.users), item: new Int32Array(data.items) };
+  const mark = arena.mark();
+  const reader = ownRatingReader(arena, data);
+  for (const block of data.blocks) {
+    const { count, user, item } = reader.read(block, ['user', 'item']);
+    for (let k = 0; k < count; k++) {
+      counts.user[arena.i32[user / 4 + k]!]! += 1;
+      counts.item[arena.i32[item / 4 + k]!]! += 1;
+    }
+  }
+  arena.release(mark);
+  return counts;
+}
+
+/** `rows`: the new row of each of the batch's rows. */
+type Extended = Omit<Numbered, 'texts'> & { readonly rows: Int32Array; readonly texts?: IdTexts };
+
+type Batch = { readonly ids: Numbered; readonly counts: Int32Array; readonly ratings: number };
+
+/** Extends a range of integers; undefined if the batch has other ids, or ones that are too far away. */
+function extendRange(arena: Arena, saved: Numbered, { ids, counts, ratings }: Batch) {
+  const texts = ids.texts && listIds(arena, ids);
+  if (texts?.some((id) => !/^(0|[1-9]\d{0,8})$/.test(id)) === true) return undefined;
+  const values = counts.map((_, row) => (texts ? Number(texts[row]) : row + ids.base));
+  let [base, end] = [saved.base, saved.base + saved.size];
+  values.forEach((id, row) => {
+    if (counts[row]! > 0) [base, end] = [Math.min(base, id), Math.max(end, id + 1)];
+  });
+  if (end - base > saved.size + spanMax(ratings)) return undefined;
+  return { base, size: end - base, rows: values.map((id) => id - base) };
+}
+
+function extendSide(arena: Arena, saved: Numbered, batch: Batch): Extended {
+  const range = saved.texts === undefined ? extendRange(arena, saved, batch) : undefined;
+  if (range !== undefined) return range;
+  const all = listIds(arena, saved);
+  const known = new Map(all.map((id, row) => [id, row]));
+  const rows = Int32Array.from(listIds(arena, batch.ids), (id, row) =>
+    batch.counts[row] === 0 ? -1 : (known.get(id) ?? all.push(id) - 1),
+  );
+  return { base: 0, size: all.length, texts: placeIds(arena, all), rows };
+}
+
+/** Rewrites the ids of `data` in place, and returns it with the extended users and items. */
+export function extendRatings<Data extends Ratings>(
+  arena: Arena,
+  data: Data,
+  saved: Preprocessing<'ratings'>,
+): Data {
+  const counts = countRatings(arena, data);
+  const [user, item] = (['user', 'item'] as const).map((side) => {
+    const batch = { ids: sideIn(data, side), counts: counts[side], ratings: data.count };
+    return extendSide(arena, sideIn(saved, side), batch);
+  }) as [Extended, Extended];
+  const reader = ownRatingReader(arena, data);
+  const { i32 } = arena;
+  for (const block of data.blocks) {
+    const read = reader.read(block, [
+      'user',
+      'item',
+      'value',
+      ...(block.time === undefined ? [] : ['time' as const]),
+    ]);
+    for (let k = 0; k < read.count; k++) {
+      i32[read.user / 4 + k] = user.rows[i32[read.user / 4 + k]!]!;
+      i32[read.item / 4 + k] = item.rows[i32[read.item / 4 + k]!]!;
+    }
+    reader.write(block, read);
+  }
+  const { userIds: _, itemIds: __, ...unnamed } = data;
+  return {
+    ...(unnamed as Data),
+    users: user.size,
+    userBase: user.base,
+    items: item.size,
+    itemBase: item.base,
+    ...(user.texts && { userIds: user.texts }),
+    ...(item.texts && { itemIds: item.texts }),
+  };
+}

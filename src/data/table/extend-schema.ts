@@ -1,0 +1,139 @@
+// Extends the schema of a saved model for a warm start: the batch's new categories, choices and words are appended to
+// the known ones. Everything else stays as it was fitted: column types, codes, fill values, tf-idf weights, date parts.
+//
+//   saved      size   region=north  region=south               age
+//   extended   size   region=north  region=south  region=east  age        later features move to the right
+import { choicesIn } from '../cells/pieces.ts';
+import { trimmed } from '../cells/western.ts';
+import { isPair } from '../parse/word.ts';
+import type { Session } from '../load/session.ts';
+import type { Probes } from '../probe/shapes.ts';
+import type { Tallied } from './doubts.ts';
+import type { ColumnFacts } from './facts.ts';
+import { CATEGORIES_MAX } from './judge.ts';
+import { matchSchema } from './match.ts';
+import { withoutTotals } from './odd-rows.ts';
+import { CODES } from './plan.ts';
+import { profile } from './profile.ts';
+import { widthOf, type FeatureColumn, type Schema, type WordsColumn } from './schema.ts';
+import { countWords } from './vocabularies.ts';
+
+/** True for a column of categories. The categories of a date part are complete from the start. */
+const isCategorical = (feature: FeatureColumn) =>
+  'categories' in feature && feature.part === undefined;
+
+/** Appends the column's new texts, up to `most` categories. If there are more, the most frequent ones are taken. */
+function appendCategories(known: readonly string[], { texts }: ColumnFacts, most: number) {
+  const seen = new Set(known.map(trimmed));
+  const added = [...texts.keys()]
+    .sort()
+    .filter((text) => seen.size < seen.add(trimmed(text)).size)
+    .sort((a, b) => texts.get(b)! - texts.get(a)!)
+    .slice(0, Math.max(0, most - known.length));
+  return [...known, ...added.sort()];
+}
+
+function extendCategories(feature: FeatureColumn, column: ColumnFacts): FeatureColumn {
+  if (feature.kind === 'code') {
+    return { ...feature, categories: appendCategories(feature.categories, column, CODES) };
+  }
+  if (feature.kind !== 'category') return feature;
+  const categories = appendCategories(feature.categories, column, CATEGORIES_MAX);
+  // `layOut` sets the position of the indicator.
+  return { ...feature, categories, ...(column.missing > 0 && { missing: 0 }) };
+}
+
+/** Appends the words that occur in several rows of the batch. Their tf-idf weights come from the batch. */
+async function extendWords(
+  session: Session,
+  probes: Probes,
+  feature: WordsColumn,
+  { at: field, rows }: ColumnFacts,
+): Promise<WordsColumn> {
+  const { words, rarity } = feature;
+  const mark = session.arena.mark();
+  const batch = await countWords(session, probes, { field, rows, pairs: words.some(isPair) });
+  session.arena.release(mark);
+  const known = new Set(words);
+  const isNew = (_: unknown, i: number) => !known.has(batch.words[i]!);
+  return {
+    ...feature,
+    words: [...words, ...batch.words.filter(isNew)],
+    ...(rarity && { rarity: [...rarity, ...batch.rarity.filter(isNew)] }),
+  };
+}
+
+/** A feature for each new choice of the multiple-choice columns. `columns`: the batch's column of each feature. */
+function findNewChoices(features: readonly FeatureColumn[], columns: readonly ColumnFacts[]) {
+  const names = new Set(features.map(({ name }) => name));
+  const fields = new Set<number>();
+  return features.flatMap((feature, i): FeatureColumn[] => {
+    const { part, at } = feature;
+    if (part?.of !== 'choice' || fields.size === fields.add(at).size) return [];
+    const choices = [...columns[i]!.texts.keys()].flatMap((text) =>
+      choicesIn(text, part.separator),
+    );
+    return choices.sort().flatMap((choice) => {
+      const name = `${part.column}: ${choice}`;
+      if (names.size === names.add(name).size) return [];
+      return [
+        { ...feature, name, part: { ...part, choice }, ...('mean' in feature && { mean: 0 }) },
+      ];
+    });
+  });
+}
+
+/** Assigns consecutive data columns to the features. */
+function layOut(features: readonly FeatureColumn[]): FeatureColumn[] {
+  let end = 0;
+  return features.map((feature) => {
+    const to = end;
+    end += widthOf(feature);
+    return { ...feature, to, ...(feature.missing !== undefined && { missing: end - 1 }) };
+  });
+}
+
+/** Returns the extended schema. `codes`: see `Schema.missingValues`. */
+export async function extendSchema(
+  session: Session,
+  probes: Probes,
+  schema: Schema,
+  codes: readonly string[],
+): Promise<Schema> {
+  const { fields } = matchSchema(probes[0], schema);
+  const canGrow = (feature: FeatureColumn, i: number) =>
+    fields[i]! >= 0 &&
+    (isCategorical(feature) || feature.kind === 'words' || feature.part?.of === 'choice');
+  if (!schema.features.some(canGrow)) return schema;
+  const asTexts = fields.filter((field, i) => field >= 0 && isCategorical(schema.features[i]!));
+  const look = { asTexts, distinctMax: CATEGORIES_MAX, codes };
+  const profiled = withoutTotals(await profile(session, probes, look));
+  const columns = fields.map((field) => profiled.columns[field]!);
+  const features: FeatureColumn[] = [];
+  for (const [i, feature] of schema.features.entries()) {
+    if (!canGrow(feature, i)) features.push(feature);
+    else if (feature.kind !== 'words') features.push(extendCategories(feature, columns[i]!));
+    else features.push(await extendWords(session, probes, feature, columns[i]!));
+  }
+  // Sparse rows of a table without names are not sorted, so its features must stay in the order of its fields.
+  if (schema.named) features.push(...findNewChoices(features, columns));
+  const isSame =
+    features.length === schema.features.length &&
+    features.every((feature, i) => widthOf(feature) === widthOf(schema.features[i]!));
+  return { ...schema, features: isSame ? keepPlaces(features, schema) : layOut(features) };
+}
+
+/** Keeps the saved positions, which need not be consecutive in a model that another program has written. */
+const keepPlaces = (features: readonly FeatureColumn[], saved: Schema): FeatureColumn[] =>
+  features.map((feature, i) => (feature.kind === 'code' ? feature : saved.features[i]!));
+
+/** Moves the last date of each date column on to that of the batch. */
+export function withLastDates(schema: Schema, cells: readonly Tallied[]): Schema {
+  if (cells.length === 0) return schema;
+  const latest = new Map(cells.map(({ feature, largest }) => [feature.to, largest]));
+  const features = schema.features.map((feature) => {
+    if (feature.kind !== 'date' || feature.last === undefined) return feature;
+    return { ...feature, last: Math.max(feature.last, latest.get(feature.to) ?? -Infinity) };
+  });
+  return { ...schema, features };
+}

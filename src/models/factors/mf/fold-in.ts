@@ -1,0 +1,88 @@
+// Adds a warm start's batch to the saved choice factors, whose directions stay as they are ("folding in"). Factors
+// from the batch alone would have other directions. The symbols are those of assembly/models/mf-choices.ts.
+//
+//   every user      p_u += Σ_i x_ui a_i
+//   a new item      a_it = Σ_u x_ui p_ut / w_t        w_t = Σ_u p_ut² / Σ_i a_it², the eigenvalue of direction t
+import type { Ratings } from '../../../data/dataset.ts';
+import { ownRatingReader } from '../../../data/rows/rating-reader.ts';
+import type { Arena } from '../../../memory/arena.ts';
+import type { Tensor, TrainedModel } from '../../contract/model.ts';
+import { placed } from '../../contract/row-columns.ts';
+import { loadTensor } from './first-rows.ts';
+import { sides, type Side } from './layout.ts';
+import { factsOf, fitOf } from './packed.ts';
+
+/** Upper bound on ‖a_i‖² of a new item, which keeps s_i = a_i / (1 − ‖a_i‖²) in the range of the other items. */
+const squaresMax = 0.5;
+
+/** Multiplies each row by a function of its squared length. */
+function scaleRows(
+  rows: Float32Array,
+  rank: number,
+  by: (squares: number) => number,
+): Float32Array {
+  for (let at = 0; at < rows.length; at += rank) {
+    const row = rows.subarray(at, at + rank);
+    const factor = by(row.reduce((sum, value) => sum + value * value, 0));
+    for (let t = 0; t < rank; t++) row[t]! *= factor;
+  }
+  return rows;
+}
+
+function sumColumnSquares(rows: Float32Array, rank: number): Float64Array {
+  const sums = new Float64Array(rank);
+  rows.forEach((value, at) => (sums[at % rank]! += value * value));
+  return sums;
+}
+
+/** The choice tensors for the ids of `data`; none if the saved model has none. `known`: see `knownIds`. */
+export function foldInChoices(
+  arena: Arena,
+  from: TrainedModel,
+  data: Ratings,
+  known: Readonly<Record<Side, Int32Array>>,
+): readonly Tensor[] {
+  const { choices } = factsOf(from);
+  if (choices === undefined) return [];
+  const { rank, deviation } = choices;
+  const { mean = 0 } = fitOf(from);
+  const [users, scores] = sides.map((side) => {
+    const saved = loadTensor(arena, from, `${side}Choices`) / 4;
+    const rows = new Float32Array(known[side].length * rank);
+    known[side].forEach((row, to) => {
+      const first = saved + row * rank;
+      if (row >= 0) rows.set(arena.f32.subarray(first, first + rank), to * rank);
+    });
+    return rows;
+  }) as [Float32Array, Float32Array];
+  const items = scaleRows(scores.slice(), rank, (squares) => 2 / (1 + Math.sqrt(1 + 4 * squares)));
+  const reader = ownRatingReader(arena, data);
+  /** For each rating, adds x_ui times the row of the other side to the row of `side`. */
+  const addRows = (side: Side, to: Float32Array, others: Float32Array) => {
+    for (const block of data.blocks) {
+      const read = reader.read(block);
+      const [ids, otherIds] = side === 'user' ? [read.user, read.item] : [read.item, read.user];
+      for (let k = 0; k < read.count; k++) {
+        const v = (arena.f32[read.value / 4 + k]! - mean) / deviation;
+        const x = 0.5 + v / (1 + 2 * Math.abs(v));
+        const [row, other] = [arena.i32[ids / 4 + k]! * rank, arena.i32[otherIds / 4 + k]! * rank];
+        for (let t = 0; t < rank; t++) to[row + t]! += x * others[other + t]!;
+      }
+    }
+    return to;
+  };
+  addRows('user', users, items);
+  const [ofUsers, ofItems] = [sumColumnSquares(users, rank), sumColumnSquares(items, rank)];
+  const added = addRows('item', new Float32Array(items.length), users).map(
+    (value, at) => (value * ofItems[at % rank]!) / (ofUsers[at % rank]! || 1),
+  );
+  scaleRows(added, rank, (squares) => 1 / (1 - Math.min(squares, squaresMax)));
+  for (let at = 0; at < scores.length; at += rank) {
+    const isNew = scores.subarray(at, at + rank).every((value) => value === 0);
+    if (isNew) scores.set(added.subarray(at, at + rank), at);
+  }
+  return [
+    { name: 'userChoices', shape: [data.users, rank], at: placed(arena, users) },
+    { name: 'itemChoices', shape: [data.items, rank], at: placed(arena, scores) },
+  ];
+}

@@ -1,0 +1,131 @@
+// Merges a warm start's result with the saved model. The solvers see only the batch, and fit each row to it alone.
+//
+//   row = (m · saved + n · trained) / (m + n)      m, n: ratings of the user or item before, and in the batch
+//
+// So absent users and items keep their rows, new ones get the trained rows, and a day's few ratings do not replace what
+// many have taught. A model stores m for items only; users count as having the mean number.
+// If the batch has all saved users, and at least the saved number of ratings of each item, it is taken to include the
+// earlier ratings, as when an interrupted training goes on. The trained rows then replace the saved ones.
+import type { Ratings } from '../../../data/dataset.ts';
+import { countRatings } from '../../../data/load/extend-ids.ts';
+import type { Arena } from '../../../memory/arena.ts';
+import { findTensor, viewFloats } from '../../contract/axes.ts';
+import { knownIds, refuseWarmStart } from '../../contract/begin.ts';
+import { onAllHosts } from '../../contract/exchange.ts';
+import type { Session, Tensor, TrainedModel } from '../../contract/model.ts';
+import { placeIntegers } from '../../../data/lists.ts';
+import { packCounts, packRated, placeCounts, ratedOf } from './counts.ts';
+import { loadTensor } from './first-rows.ts';
+import { foldInChoices } from './fold-in.ts';
+import { sides, type Side } from './layout.ts';
+import { factsOf, fitOf } from './packed.ts';
+
+/** By row of the batch: its row in the saved model or −1, and its numbers of ratings before and in the batch. */
+type Counts = Readonly<Record<'known' | 'before' | 'batch', Int32Array>>;
+
+const sum = (counts: Int32Array) => counts.reduce((all, count) => all + count, 0);
+
+/** 1 for each saved row that has ratings. For models of earlier versions, which lack the counts, that is a row not all 0. */
+function findRated(arena: Arena, from: TrainedModel, side: Side): Int32Array {
+  const { rank, [`${side}s` as const]: rows } = factsOf(from);
+  if (findTensor(from, `${side}Ids`)) return new Int32Array(rows).fill(1);
+  const factors = viewFloats(arena, {
+    at: loadTensor(arena, from, `${side}s`),
+    shape: [rows, rank],
+  });
+  return new Int32Array(rows).map((_, row) =>
+    Number(factors.subarray(row * rank, (row + 1) * rank).some((value) => value !== 0)),
+  );
+}
+
+/** The number of ratings of each saved user and item. `usual`: assumed for the items of a model that lacks the counts. */
+async function countSaved(session: Session, from: TrainedModel, usual: number) {
+  const { arena } = session.host;
+  const { users, items } = factsOf(from);
+  const at =
+    'itemRatings' in from.facts ? (await placeCounts(session, from, items)) / 4 : undefined;
+  const item =
+    at === undefined
+      ? findRated(arena, from, 'item').map((isRated) => isRated * usual)
+      : arena.i32.slice(at, at + items);
+  const rated =
+    'userRated' in from.facts
+      ? Int32Array.from(await ratedOf(from, users))
+      : findRated(arena, from, 'user');
+  const each = Math.max(1, Math.round(sum(item) / sum(rated)));
+  return { item, user: rated.map((isRated) => isRated * each) };
+}
+
+function blendRows(arena: Arena, tensor: Tensor, saved: number, counts: Counts): void {
+  const width = tensor.shape[1] ?? 1;
+  const rows = viewFloats(arena, tensor);
+  counts.known.forEach((known, row) => {
+    const [m, n] = [counts.before[row]!, counts.batch[row]!];
+    if (m === 0 && n > 0) return;
+    const share = n / (m + n || 1);
+    for (let k = 0, at = row * width; k < width; k++, at++) {
+      const before = known < 0 ? 0 : arena.f32[saved / 4 + known * width + k]!;
+      rows[at] = share === 0 ? before : before + share * (rows[at]! - before);
+    }
+  });
+}
+
+/** The facts that count the ratings of the saved model and of the batch together. */
+async function countAll(session: Session, { user, item }: Readonly<Record<Side, Counts>>) {
+  const [users, items] = [user, item].map(({ before, batch }) =>
+    placeIntegers(
+      session.host.arena,
+      before.map((count, row) => count + batch[row]!),
+    ),
+  );
+  return {
+    itemRatings: await packCounts(session, items!, item.batch.length),
+    userRated: await packRated(session, users!, user.batch.length),
+  };
+}
+
+/**
+ * Compares the batch with the saved model, before training. Returns a function that merges the trained model with the
+ * saved one; undefined if the batch includes the earlier ratings. @throws ERR_CONFIG if they share no id
+ */
+export async function planUpdate(session: Session, from: TrainedModel, data: Ratings) {
+  const { arena } = session.host;
+  const batch = countRatings(arena, data);
+  const usual = Math.ceil(data.count / batch.item.filter((count) => count > 0).length);
+  const saved = await countSaved(session, from, usual);
+  const [user, item] = sides.map((side): Counts => {
+    const known = knownIds(from, data, side);
+    return { known, before: known.map((row) => saved[side][row] ?? 0), batch: batch[side] };
+  }) as [Counts, Counts];
+  const counts = { user, item };
+  if (![user, item].some((one) => one.before.some((m, row) => m > 0 && one.batch[row]! > 0))) {
+    const rule = "no user and no item of the data is one of the model's";
+    refuseWarmStart(rule);
+  }
+  const least = (m: number) => ('itemRatings' in from.facts ? m : Math.min(m, 1));
+  const isIncluded =
+    user.before.every((m, row) => m === 0 || user.batch[row]! > 0) &&
+    item.before.every((m, row) => item.batch[row]! >= least(m));
+  if (isIncluded) return undefined;
+  const choices = foldInChoices(arena, from, data, { user: user.known, item: item.known });
+  return async (trained: TrainedModel): Promise<TrainedModel> => {
+    const isChoice = (name: string) => name.endsWith('Choices');
+    const { tensors: all } = await onAllHosts(session, trained, (name) => !isChoice(name));
+    const tensors = all.filter(({ name }) => !isChoice(name));
+    for (const side of sides) {
+      for (const name of [`${side}s`, `${side}Bias`]) {
+        const tensor = findTensor({ tensors }, name);
+        if (tensor) blendRows(arena, tensor, loadTensor(arena, from, name), counts[side]);
+      }
+    }
+    const { choices: _, ...unranked } = trained.facts;
+    const { mean } = fitOf(from);
+    const facts = {
+      ...unranked,
+      ...(choices.length > 0 && { choices: factsOf(from).choices }),
+      ...(await countAll(session, counts)),
+      fit: { ...fitOf(trained), ...(mean !== undefined && { mean }) },
+    };
+    return { ...trained, facts, tensors: [...tensors, ...choices] };
+  };
+}

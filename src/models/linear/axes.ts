@@ -1,0 +1,11 @@
+// The axes of the tensors of linear models, for warm starts. contract/keep-weights.ts restores absent columns.
+import { findTensor, type Axes } from '../contract/axes.ts';
+import type { TrainedModel } from '../contract/model.ts';
+
+/** A single vector of weights serves for a number, or for exactly two classes. */
+export function linearAxes(from: TrainedModel): Axes {
+  if (findTensor(from, 'weights')!.shape.length === 1) {
+    return { tensors: { weights: { column: 0 } }, fixedClasses: true };
+  }
+  return { tensors: { weights: { column: 0, class: 1 }, intercept: { class: 0 } } };
+}

@@ -1,0 +1,25 @@
+// The axes of a network's tensors, for warm starts: columns index the first layer, and classes the last.
+import type { Axes, TensorAxes } from '../contract/axes.ts';
+import type { TrainedModel } from '../contract/model.ts';
+import { netIn, numbersOf, type NetFacts } from './stored.ts';
+
+export function netAxes(from: TrainedModel): Axes {
+  const facts = from.facts as NetFacts;
+  const net = netIn(facts);
+  const last = numbersOf(net).at(-1)!;
+  const tensors: Record<string, TensorAxes> = {
+    means: { column: 0 },
+    scales: { column: 0, initial: 1 },
+  };
+  const isDense = net.layers[0]!.kind === 'dense' && facts.image === undefined;
+  if (isDense) tensors['weights1'] = { column: 0, keepsAbsent: true };
+  if (facts.task === 'autoencoder') {
+    tensors[`weights${last}`] = { column: 1, keepsAbsent: true };
+    tensors[`bias${last}`] = { column: 0, keepsAbsent: true };
+  } else if (facts.loss === 'softmax') {
+    tensors[`weights${last}`] = { ...tensors[`weights${last}`], class: 1 };
+    tensors[`bias${last}`] = { class: 0, masksAbsent: true };
+  }
+  const fixedClasses = facts.loss !== 'softmax';
+  return { tensors, centre: 'means', fixedColumns: !isDense, fixedClasses };
+}

@@ -1,0 +1,50 @@
+// Warm start of medlda: the topics as in ../shared/first-topics.ts, and the class weights. New classes begin with
+// weights of 0, and absent ones keep theirs.
+import type { Corpus } from '../../../data/dataset.ts';
+import { findTensor } from '../../contract/axes.ts';
+import { growTensor } from '../../contract/extend-model.ts';
+import { keepAbsentClasses } from '../../contract/keep-absent.ts';
+import { rowsOfClasses } from '../../contract/label-values.ts';
+import type { Session, TrainedModel } from '../../contract/model.ts';
+import { addSavedCounts, firstTopicsOf } from '../shared/first-topics.ts';
+import { labelsIn } from './sets.ts';
+
+const axes = { tensors: { class_weights: { class: 0 } } };
+
+/** `given`: the documents as they were read. `data`: the same, with a class for each label if they have several. */
+type Batch = { readonly data: Corpus; readonly given: Corpus; readonly topics: number };
+
+type Sizes = Pick<Corpus, 'classes' | 'tokens'> & { readonly samples: number };
+
+/** Returns where the training begins, and a function that merges its result with the saved model. */
+export async function openUpdate(session: Session, from: TrainedModel, batch: Batch) {
+  const { arena } = session.host;
+  const { data, given } = batch;
+  const saved = from.facts as Sizes;
+  const topics = await firstTopicsOf(session, from, batch);
+  const growth = { axis: 0, length: data.classes.length };
+  const weights = growTensor(arena, findTensor(from, 'class_weights')!, growth);
+  const labels = new Set(data.sets && labelsIn(given));
+  const rows = data.sets
+    ? data.classes.map((label) => Number(labels.has(label)))
+    : await rowsOfClasses(data, { arena, world: session.world });
+  // With several labels, each class has its own threshold at 0, so the scores must not be shifted.
+  const known = data.sets ? 0 : saved.classes.length;
+  return {
+    first: { ...topics, weights: weights.at },
+    merge(trained: TrainedModel): TrainedModel {
+      const update = { from: { ...from, tensors: [weights] }, tensors: trained.tensors };
+      keepAbsentClasses(arena, update, { rows, known, axes });
+      if (!topics.isPrior) return trained;
+      const { samples, tokens } = trained.facts as Sizes;
+      const words = addSavedCounts(arena, { from, tensors: trained.tensors }, 'word');
+      const tensors = addSavedCounts(
+        arena,
+        { from, tensors: words },
+        'mean',
+        samples / saved.samples,
+      );
+      return { ...trained, facts: { ...trained.facts, tokens: tokens + saved.tokens }, tensors };
+    },
+  };
+}

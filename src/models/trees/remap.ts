@@ -1,0 +1,68 @@
+// Adapts saved trees to the extended columns of a warm start. Splits follow their columns, and a new category goes
+// where unknown categories went: with the missing values.
+import type { Schema } from '../../data/table/schema.ts';
+import { placeIntegers } from '../../data/lists.ts';
+import type { Arena } from '../../memory/arena.ts';
+import { findTensor, type Remapping } from '../contract/axes.ts';
+import type { Tensor, TrainedModel } from '../contract/model.ts';
+import { openNodes } from './one-row.ts';
+import { nodeFlags } from './stored.ts';
+
+/** Words of a set of categories: a bit for each of 256 codes. */
+const setWords = 8;
+
+/** The numbers of categories before and after, for each saved column that has gained some. */
+function findGrownColumns(saved: Schema, extended: Schema) {
+  const grown = new Map<number, readonly [before: number, after: number]>();
+  saved.features.forEach((feature, i) => {
+    const other = extended.features[i]!;
+    if (feature.kind !== 'code' || other.kind !== 'code') return;
+    const sizes = [feature.categories.length, other.categories.length] as const;
+    if (sizes[1] > sizes[0]) grown.set(feature.to, sizes);
+  });
+  return grown;
+}
+
+export function remapTrees(
+  arena: Arena,
+  from: TrainedModel,
+  { data, columns }: Remapping,
+): readonly Tensor[] {
+  const grown = findGrownColumns(from.facts['schema'] as Schema, data.schema!);
+  if (grown.size === 0 && columns.every((to, column) => to === column)) return from.tensors;
+  const [nodes, starts, words] = ['nodes', 'starts', 'words'].map((name) => {
+    const { at, shape } = findTensor(from, name)!;
+    return arena.i32.slice(at / 4, at / 4 + shape[0]! * (shape[1] ?? 1));
+  }) as [Int32Array, Int32Array, Int32Array];
+  const goesLeft = openNodes({ nodes, words });
+  const [newStarts, newWords] = [starts.slice(), [] as number[]];
+  for (let tree = 0; 2 * tree + 2 < starts.length; tree++) {
+    const [first = 0, list = 0, last = 0, end = 0] = starts.subarray(2 * tree, 2 * tree + 4);
+    const newList = newWords.length;
+    for (const word of words.subarray(list, end)) newWords.push(word);
+    for (let at = 4 * first; at < 4 * last; at += 4) {
+      const [column, flags] = [nodes[at]!, nodes[at + 3]!];
+      if (column < 0) continue;
+      nodes[at] = columns[column]!;
+      const sizes = grown.get(column);
+      if (sizes === undefined) continue;
+      const set = new Int32Array(setWords);
+      for (let code = 0; code < sizes[1]; code++) {
+        if (goesLeft(code < sizes[0] ? code : NaN, at, list)) set[code >> 5]! |= 1 << (code & 31);
+      }
+      // Splits of imported models may be thresholds, or sets of another size: these get a new set.
+      if ((flags & ~nodeFlags.missingLeft) !== nodeFlags.category) {
+        nodes[at + 1] = newWords.length - newList;
+        nodes[at + 3] = (flags & nodeFlags.missingLeft) | nodeFlags.category;
+      }
+      set.forEach((word, i) => (newWords[newList + nodes[at + 1]! + i] = word));
+    }
+    newStarts[2 * tree + 3] = newWords.length;
+  }
+  const changed: Readonly<Record<string, Partial<Tensor>>> = {
+    nodes: { at: placeIntegers(arena, nodes) },
+    starts: { at: placeIntegers(arena, newStarts) },
+    words: { at: placeIntegers(arena, newWords), shape: [newWords.length] },
+  };
+  return from.tensors.map((tensor) => ({ ...tensor, ...changed[tensor.name] }));
+}
