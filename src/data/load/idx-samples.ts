@@ -13,6 +13,8 @@ import type { LoadedSamples, SamplesOptions } from './sample-options.ts';
 import { errorAt } from '../parse/codes.ts';
 import { classesOfSamples } from './classes.ts';
 import { filledWith } from '../lists.ts';
+import { placeExactLabels } from '../exact-labels.ts';
+import { labelledAt } from '../targets.ts';
 
 /** Positions in a binary file are reported as line 1, with the 1-based byte offset as the column. */
 const sizeError = ({ path }: Probe, column: number, rule: string, found: string) =>
@@ -22,7 +24,7 @@ const shapeOf = (probe: Probe) => probe.shape as IdxShape;
 const dimensionsOf = (probe: Probe) => shapeOf(probe).dimensions;
 
 /** Bytes of a value. */
-const sizeOf = (probe: Probe) => (shapeOf(probe).floats ? 4 : 1);
+const sizeOf = (probe: Probe) => (shapeOf(probe).doubles ? 8 : shapeOf(probe).floats ? 4 : 1);
 
 function promised(probe: Probe): string {
   const unit = shapeOf(probe).floats ? 'floats' : 'bytes';
@@ -96,13 +98,15 @@ async function readImages(session: Session, probe: Probe, rowBytes: number, targ
 async function readLabels(session: Session, probe: Probe, rows: number, options: SamplesOptions) {
   const { arena, files } = session;
   const bytes = (await readFile(await files.fetched(probe.path))).subarray(probe.dataAt);
-  const values = shapeOf(probe).floats
-    ? Float32Array.from({ length: rows }, (_, row) => bytes.readFloatBE(4 * row))
-    : bytes;
+  const { floats, doubles } = shapeOf(probe);
+  const readFloat = (row: number) =>
+    doubles ? bytes.readDoubleBE(8 * row) : bytes.readFloatBE(4 * row);
+  const given = floats ? Float64Array.from({ length: rows }, (_, row) => readFloat(row)) : bytes;
+  const values = floats ? Float32Array.from(given) : bytes;
   const target = arena.allocate(rows * 4);
   if (options.labels === 'number') {
     arena.f32.set(values, target / 4);
-    return { target, classes: [], warnings: [] };
+    return { target, exact: doubles && placeExactLabels(arena, given), classes: [], warnings: [] };
   }
   const textOf = (value: number) => String(Number(value.toPrecision(7)));
   const distinct = [...new Set(values)];
@@ -112,7 +116,7 @@ async function readLabels(session: Session, probe: Probe, rows: number, options:
   );
   const numbers = new Map(distinct.map((value) => [value, numberOf(textOf(value))]));
   values.forEach((value, row) => (arena.i32[target / 4 + row] = numbers.get(value)!));
-  return { target, ...found };
+  return { target, exact: undefined, ...found };
 }
 
 /** Loads an idx file of images (an array with two or more dimensions), and their labels. */
@@ -124,13 +128,15 @@ export async function loadIdx(
   requireStorage(probes[0]?.path ?? '', false, options);
   const { images, labels, rows, columns, rowBytes, image } = checkShapes(probes, options);
   const { floats } = shapeOf(images);
-  const { target, classes, warnings } = labels
+  const { target, exact, classes, warnings } = labels
     ? await readLabels(session, labels, rows, options)
     : {
         target: filledWith(session.arena, rows, -1),
+        exact: undefined,
         classes: options.like?.classes ?? [],
         warnings: [],
       };
+  const read = await readImages(session, images, rowBytes, target);
   return {
     ...plainSamples,
     format: 'idx',
@@ -139,7 +145,10 @@ export async function loadIdx(
     rows,
     columns,
     labels: options.labels === 'number' ? 'number' : 'class',
-    ...(await readImages(session, images, rowBytes, target)),
+    ...read,
+    ...(exact && {
+      blocks: labelledAt(read.blocks, target + 4 * read.first, exact + 8 * read.first),
+    }),
     classes,
     warnings,
     ...(image !== undefined && { image }),

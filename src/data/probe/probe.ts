@@ -74,11 +74,18 @@ function idxShape(head: Head) {
     throw refuse(1, 'an idx file begins with 00 00 08', quoted(text.toString('latin1', 0, 4)));
   const [, , type = 0, count = 0] = text;
   const rule = 'only idx files of unsigned bytes (type 08) and floats (0D) are read';
-  if (type !== 8 && type !== 13) throw refuse(3, rule, `type 0x${type.toString(16)}`);
+  // Labels, which have one dimension, may also be doubles.
+  const doubles = type === 14 && count === 1;
+  if (type !== 8 && type !== 13 && !doubles) throw refuse(3, rule, `type 0x${type.toString(16)}`);
   if (text.length < 4 + 4 * count)
     throw refuse(text.length + 1, `${count} sizes expected`, 'the end of the file');
   const dimensions = Array.from({ length: count }, (_, i) => text.readUInt32BE(4 + 4 * i));
-  const shape = { kind: 'idx' as const, dimensions, floats: type === 13 };
+  const shape = {
+    kind: 'idx' as const,
+    dimensions,
+    floats: type !== 8,
+    ...(doubles && { doubles }),
+  };
   return { dataAt: 4 + 4 * count, dataLine: 1, shape };
 }
 

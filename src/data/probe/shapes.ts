@@ -111,6 +111,8 @@ export type IdxShape = {
   readonly dimensions: readonly number[];
   /** Values are f32, not bytes. */
   readonly floats: boolean;
+  /** The floats have 64 bits. */
+  readonly doubles?: true;
 };
 
 export type Probe = {

@@ -1,10 +1,10 @@
 // Converts a NumPy array of images, or of their labels, to an idx file. Unsigned bytes stay bytes; all other numbers
-// become f32.
+// become f32, or f64 if they are labels with more digits.
 import type { Output } from '../output.ts';
 import { refuse } from '../refused.ts';
 import { countOf, type NumpyArray, type ArrayBytes } from './npy.ts';
 
-const [BYTES, FLOATS] = [8, 13];
+const [BYTES, FLOATS, DOUBLES] = [8, 13, 14];
 const BLOCK_VALUES = 1 << 18;
 /**
  * Maximum number of channels. An image is channels-first, as in PyTorch, if its first dimension is at most this and its
@@ -12,8 +12,13 @@ const BLOCK_VALUES = 1 << 18;
  */
 const CHANNELS_MAX = 4;
 
+/** True if the array has one number for each row, as labels do. */
+const isVector = ({ shape }: NumpyArray) =>
+  shape.length === 1 || (shape.length === 2 && shape[1] === 1);
+
 /** Yields the values in blocks of whole rows. */
 function* blocksOf(path: string, array: NumpyArray, bytes: ArrayBytes, width: number) {
+  const Floats = isVector(array) ? Float64Array : Float32Array;
   const rows = Math.max(1, Math.floor(BLOCK_VALUES / width));
   const [count = 0] = array.shape;
   const { raw } = array;
@@ -37,10 +42,10 @@ function* blocksOf(path: string, array: NumpyArray, bytes: ArrayBytes, width: nu
       values.push(value);
     }
     if (values.length < BLOCK_VALUES) continue;
-    yield Float32Array.from(values);
+    yield Floats.from(values);
     values = [];
   }
-  yield Float32Array.from(values);
+  yield Floats.from(values);
 }
 
 /** The permutation from channels-first to channels-last: the source index of each output value. */
@@ -50,7 +55,10 @@ function channelsLast([channels = 1, height = 1, width = 1]: readonly number[]):
   });
 }
 
-function reordered<T extends Uint8Array | Float32Array>(values: T, order: Int32Array): T {
+function reordered<T extends Uint8Array | Float32Array | Float64Array>(
+  values: T,
+  order: Int32Array,
+): T {
   const all = values.slice() as T;
   for (let row = 0; row < values.length; row += order.length) {
     for (let i = 0; i < order.length; i++) all[row + i] = values[row + order[i]!]!;
@@ -64,13 +72,15 @@ export function writeIdx(output: Output, path: string, array: NumpyArray, bytes:
   const [channels = 0, height = 0, columns = 0] = inner;
   const turned = inner.length === 3 && channels <= CHANNELS_MAX && columns > CHANNELS_MAX;
   // A column vector of labels becomes one-dimensional.
-  const shape = turned
-    ? [height, columns, channels]
-    : inner.length === 1 && width === 1
-      ? []
-      : inner;
+  const shape = turned ? [height, columns, channels] : isVector(array) ? [] : inner;
   const head = Buffer.alloc(8 + 4 * shape.length);
-  head.set([0, 0, array.raw?.floats === false ? BYTES : FLOATS, 1 + shape.length]);
+  const areDoubles = isVector(array) && array.raw === undefined;
+  head.set([
+    0,
+    0,
+    areDoubles ? DOUBLES : array.raw?.floats === false ? BYTES : FLOATS,
+    1 + shape.length,
+  ]);
   [count, ...shape].forEach((size, i) => head.writeUInt32BE(size, 4 + 4 * i));
   output.write(head);
   const order = turned && channels > 1 ? channelsLast(inner) : undefined;
@@ -79,7 +89,7 @@ export function writeIdx(output: Output, path: string, array: NumpyArray, bytes:
     const values = order === undefined ? block : reordered(block, order);
     if (values instanceof Uint8Array) output.write(values);
     else {
-      const odd = values.findIndex((value) => !Number.isFinite(value));
+      const odd = values.findIndex((value) => !Number.isFinite(Math.fround(value)));
       if (odd >= 0) {
         const what = `an array with ${values[odd]} in row ${row + Math.floor(odd / width)}`;
         throw refuse(path, {
@@ -87,7 +97,8 @@ export function writeIdx(output: Output, path: string, array: NumpyArray, bytes:
           next: 'fill in what is missing, in Python: numpy.nan_to_num(X)',
         });
       }
-      output.write(Buffer.from(values.buffer).swap32());
+      const cells = Buffer.from(values.buffer);
+      output.write(areDoubles ? cells.swap64() : cells.swap32());
     }
     row += values.length / width;
   }

@@ -61,6 +61,17 @@ function warnOfAlike(
   session.warn(`${what}, from which --implicit learns; predictions are all alike`);
 }
 
+/** Ratings are f32, whose values are up to 2^−23 of their size apart. This range has at least 64 such steps. */
+const RANGE_MIN = 2 ** -17;
+
+/** Warns if the ratings lie so far from 0 that reading them has lost their differences. */
+function warnOfRounding(session: Session, { minimum, maximum, mean }: Ratings): void {
+  const isRounded = maximum > minimum || Math.abs(mean) > 2 ** 24;
+  if (!isRounded || maximum - minimum >= RANGE_MIN * Math.abs(mean)) return;
+  const what = `ratings near ${Number(mean.toPrecision(6))} lose their last digits as 32-bit floats`;
+  session.warn(`${what}, also in scores: subtract a constant from them`);
+}
+
 /** Metrics of the test set: errors of explicit ratings, and how well recommendations rank. */
 function testMetrics(session: Session, done: RunResult, rmse: number | undefined): Metrics {
   const sums = [...cellsOf(session, done, 'ranking').subarray(0, rankCells)];
@@ -89,6 +100,7 @@ async function trainBatch(session: Session, request: MfRequest) {
   const chosen = programOptions(request);
   const { solver, options: own } = chosen;
   if (from === undefined) warnOfAlike(session, data, own.implicit);
+  warnOfRounding(session, data);
   const options = { ...own, ...(from !== undefined && { from: firstRowsOf(session, from, data) }) };
   const partitions = session.host.threads;
   const program = solver === 'sgd' ? mfSgd : mfRows;

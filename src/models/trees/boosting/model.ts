@@ -358,6 +358,14 @@ async function findTrees(
 const widthMax = 24;
 const widthOf = (columns: number) => Math.ceil(columns / Math.ceil(columns / widthMax));
 
+/** The penalty on leaf values, and the minimum weight of a leaf. */
+function chooseLeafLimits({ classes, weights }: Samples, given: Options, loss: Loss) {
+  const row = getRowCurvature(loss);
+  const rows = classes.length < leastWeight.classes ? leastWeight.usual : leastWeight.ofMany;
+  const minLeaf = given.minLeaf === undefined ? rows * row : given.minLeaf / (weights?.unit ?? 1);
+  return { lambda: given.lambda ?? row, minLeaf };
+}
+
 /** Checks the request and bins its rows. Returns the facts of the model, and the options for growing its trees. */
 async function prepare(session: Session, request: TrainRequest<Samples, ValuesOf<typeof options>>) {
   const { from, passes = Infinity } = request;
@@ -392,7 +400,6 @@ async function prepare(session: Session, request: TrainRequest<Samples, ValuesOf
   const before = from && { from: from.facts as TreesFacts };
   const loss = lossFor(session, data, { given, weights: binned.weights, ...before });
   const K = data.classes.length;
-  const usualLeaf = K < leastWeight.classes ? leastWeight.usual : leastWeight.ofMany;
   const facts = {
     task,
     classes: data.classes,
@@ -409,11 +416,7 @@ async function prepare(session: Session, request: TrainRequest<Samples, ValuesOf
     groups,
     width,
     ...shape,
-    lambda: given.lambda ?? getRowCurvature(loss),
-    minLeaf:
-      given.minLeaf === undefined
-        ? usualLeaf * getRowCurvature(loss)
-        : given.minLeaf / (data.weights?.unit ?? 1),
+    ...chooseLeafLimits(data, given, loss),
     sample,
     patience,
     turns: Math.min(given.trees ?? rounds[finds ? 'found' : 'usual'], passes),
