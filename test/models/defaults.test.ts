@@ -28,6 +28,7 @@ const put = (name: string, rows: readonly (readonly (string | number)[])[]) => {
 const rows = 60;
 const table = draw(rows, 9);
 const numbers = table.map(numberOf);
+const amounts = numbers.map((number) => Math.fround(number + 5));
 const classOf = ([a = 0, b = 0]: readonly number[]) => (a + b / 4 > 0.6 ? 'yes' : 'no');
 const ratings = Array.from({ length: 90 }, (_, i) => {
   return [i % 12, (7 * (i % 12) + Math.floor(i / 12)) % 15, 1 + prng.below(5)] as const;
@@ -41,6 +42,10 @@ const files = {
   number: put(
     'number',
     table.map((row, i) => [...row, numbers[i]!]),
+  ),
+  amounts: put(
+    'amounts',
+    table.map((row, i) => [...row, amounts[i]!]),
   ),
   noise: put(
     'noise',
@@ -98,6 +103,8 @@ const files = {
 
 const mean = (values: readonly number[]) =>
   values.reduce((sum, value) => sum + value, 0) / values.length;
+const robustDeviation = (values: readonly number[]) =>
+  0.7413 * (quantileOf(values, 0.75) - quantileOf(values, 0.25));
 const deviation = (values: readonly number[]) =>
   Math.sqrt(mean(values.map((value) => (value - mean(values)) ** 2)));
 const quantileOf = (values: readonly number[], share: number) =>
@@ -166,6 +173,15 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
     { file: 'many', stated: 1, other: 0.1, beside: { trees: 5 } },
     { file: 'letters', stated: 0.1, other: 1, beside: { trees: 5 } },
   ],
+  'boosting lambda': [
+    { file: 'number', stated: 1, other: 9, beside: { trees: 5 } },
+    {
+      file: 'amounts',
+      stated: quantileOf(amounts, 0.5),
+      other: 1,
+      beside: { trees: 5, loss: 'poisson' },
+    },
+  ],
   'boosting column-sample': [
     { file: 'many', stated: 0.6, other: 1, beside: { trees: 5 } },
     { file: 'pixels', stated: 0.2, other: 1, beside: { trees: 5 } },
@@ -179,7 +195,7 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
   'svr lambda': [
     {
       file: 'number',
-      stated: 1 / rows / deviation(numbers),
+      stated: 1 / rows / robustDeviation(numbers),
       other: 0.1,
       beside: { loss: 'hinge' },
     },
@@ -190,7 +206,12 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
     { file: 'number', stated: 'hinge', other: 'squared', beside: { epsilon: 0.1 } },
   ],
   'svr epsilon': [
-    { file: 'number', stated: deviation(numbers) / 10, other: 0.5, beside: { loss: 'hinge' } },
+    {
+      file: 'number',
+      stated: robustDeviation(numbers) / 10,
+      other: 0.5,
+      beside: { loss: 'hinge' },
+    },
     { file: 'number', stated: 0, other: 0.5, beside: { loss: 'squared' } },
   ],
   'dnn layers': [

@@ -129,7 +129,8 @@ export function lossOf(arena: Arena, data: Samples, given: Given, weights: numbe
   checkTargets(arena, data, loss);
   switch (loss) {
     case 'squared':
-      return given.loss === undefined
+      // A log link would apply to the labels minus their offset.
+      return given.loss === undefined && data.labelOffset === undefined
         ? lossOfMean(weighingLabels(arena, data, weights), given.link)
         : { kind: 'squared', shape: 0 };
     case 'quantile':

@@ -136,7 +136,11 @@ async function findShape(
     const mark = arena.mark();
     const draws = rows > triedRows ? sampled() : options.draws;
     const { grown, bags } = await grow({ ...options, ...shape, draws, trees: triedTrees });
-    const { error } = await judgeAll(session, grown, bags);
+    let error = 0;
+    for (const [t, target] of grown.entries()) {
+      const scale = options.several?.scales[t] ?? 1;
+      error += (await judgeAll(session, [target], bags)).error / scale ** 2;
+    }
     arena.release(mark);
     return error;
   };
@@ -187,7 +191,7 @@ export const randomForest = defineModel({
   train: seeing(async (session, request) => {
     const { data, options: given, seed, from, passes = Infinity } = request;
     const { targets } = data;
-    const several = targets && placeTargets(session.host.arena, data, targets);
+    const several = targets && placeTargets(session, data, targets);
     const task = targets ? taskOfAll(targets) : taskOf(data, given.task);
     for (const target of targets ?? [undefined]) {
       const own = target === undefined ? data : withTarget(data, target);

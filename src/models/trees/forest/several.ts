@@ -4,7 +4,7 @@ import { SystemError } from '../../../base/errors.ts';
 import type { Samples, Target } from '../../../data/dataset.ts';
 import type { Arena } from '../../../memory/arena.ts';
 import { nodeFlags, treeTensors } from '../stored.ts';
-import type { Tensor } from '../../contract/model.ts';
+import type { Session, Tensor } from '../../contract/model.ts';
 
 /** Targets as kernels read them. */
 export type SeveralTargets = ReturnType<typeof placeTargets>;
@@ -29,8 +29,15 @@ function meanOf(arena: Arena, { place }: Target, rows: number): number {
   return values.reduce((sum, value) => sum + value, 0) / rows;
 }
 
-/** Writes the targets into the arena, interleaved by row. */
-export function placeTargets(arena: Arena, { rows }: Samples, targets: readonly Target[]) {
+/** Writes the targets into the arena, interleaved by row. Numbers are scaled, so that units do not decide splits. */
+export function placeTargets(
+  { host: { arena }, keeping }: Session,
+  { rows }: Samples,
+  targets: readonly Target[],
+) {
+  const scales = targets.map(({ scaling }) =>
+    keeping?.hasRawLabels ? 1 : (scaling?.labelScale ?? 1),
+  );
   const areNumbers = taskOfAll(targets) === 'regression';
   const T = targets.length;
   const place = arena.allocate(rows * T * 4 + 16);
@@ -46,7 +53,8 @@ export function placeTargets(arena: Arena, { rows }: Samples, targets: readonly 
       return 0;
     }
     const mean = meanOf(arena, target, rows);
-    for (let i = 0; i < rows; i++) arena.f32[to + i * T] = arena.f32[from + i]! - mean;
+    for (let i = 0; i < rows; i++)
+      arena.f32[to + i * T] = (arena.f32[from + i]! - mean) / scales[t]!;
     return mean;
   });
   return {
@@ -55,9 +63,10 @@ export function placeTargets(arena: Arena, { rows }: Samples, targets: readonly 
     /** Values per leaf: one per target for regression, one per class of each target for classification. */
     outputs,
     areNumbers,
-    /** Per target: the index of its first output, and the mean that was subtracted from its values. */
+    /** Per target: the index of its first output, and its values' transform (y − mean) / scale. */
     firsts,
     means,
+    scales,
   };
 }
 
@@ -70,7 +79,7 @@ const whole = 1 - 1e-6;
 
 /** The trees with only the leaf values of target t. */
 function treesOf(joint: JointTrees, several: SeveralTargets, t: number): JointTrees {
-  const { firsts, means, areNumbers, outputs } = several;
+  const { firsts, means, scales, areNumbers, outputs } = several;
   const [first, end] = [firsts[t]!, firsts[t + 1] ?? outputs];
   const [nodes, starts] = [joint.nodes.slice(), joint.starts.slice()];
   const values = new Float32Array(nodes.buffer);
@@ -93,7 +102,7 @@ function treesOf(joint: JointTrees, several: SeveralTargets, t: number): JointTr
         continue;
       }
       if (areNumbers) {
-        values[at + 1] = shares[list + 2 + 2 * t]! + means[t]!;
+        values[at + 1] = shares[list + 2 + 2 * t]! * scales[t]! + means[t]!;
         nodes[at + 3] = 0;
         continue;
       }
