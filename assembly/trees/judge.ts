@@ -59,10 +59,11 @@ function share(K: i32, link: i32, scores: usize, judges: f32, to: usize): void {
 /**
  * Writes the predicted class of each of `count` rows (i32), and its K probabilities (f32). Adds four numbers to
  * `sums` (f64): Σ −log p of the labels, number of rows whose label is a class of the model, number of misclassified
- * rows, number of rows. For the loss, a class without votes counts as half a vote.
+ * rows, number of rows. The loss clips p at EPSILON, as src/judging/classes.ts does. With VOTES, it counts at least
+ * `votesMin` votes for a label; that is 0 for the log loss.
  */
 export function trees_classes(
-  count: i32, directory: usize, K: i32, width: i32, link: i32, scores: usize, probabilities: usize, best: usize, sums: usize,
+  count: i32, directory: usize, K: i32, width: i32, link: i32, votesMin: f64, scores: usize, probabilities: usize, best: usize, sums: usize,
 ): void {
   let loss: f64 = 0, known = 0, wrong = 0, judged = 0;
   for (let i = 0; i < count; i++, directory += 16, scores += <usize>(width + 1) << 2, best += 4) {
@@ -77,7 +78,7 @@ export function trees_classes(
       wrong += i32(top != label);
       if (label >= 0) {
         const p = <f64>load<f32>(probabilities + (<usize>label << 2));
-        loss -= log64(max<f64>(p, link == VOTES ? 0.5 / <f64>judges : 1e-30));
+        loss -= log64(max<f64>(max<f64>(p, f64.EPSILON), link == VOTES ? votesMin / <f64>judges : 0));
         known++;
       }
     }

@@ -13,6 +13,7 @@ import { onThreads, type FitOptions } from './estimator.ts';
 import {
   appendLabels,
   checkLabel,
+  encodeLabels,
   isMissing,
   labelled,
   numberLabels,
@@ -59,6 +60,7 @@ type Prepared = {
   /** Class indices, or numbers to predict; undefined if unknown. */
   readonly targets: Int32Array | Float64Array | undefined;
   readonly classes: readonly AnyLabel[];
+  readonly unknownClasses?: readonly string[];
   readonly notes: readonly string[];
   /** For several targets: the classes and the values of each. */
   readonly several?: readonly (Pick<Prepared, 'classes'> & {
@@ -117,24 +119,23 @@ function prepareNumbers({ X, y, targets: lists }: Given, { labels, like, extend 
     return { ...known, targets: Float64Array.from(known.y, Number), classes };
   if (like === undefined) return { ...known, ...numberLabels(known.y) };
   const names = extend === true ? appendLabels(like.classes, known.y) : like.classes;
-  const number = new Map(names.map((label, index) => [label, index]));
-  const targets = Int32Array.from(known.y, (label) => number.get(String(label)) ?? -1);
   return {
     ...known,
-    targets,
+    ...encodeLabels(known.y, names),
     classes: extend === true ? typedClasses(names, Array.from(known.y)) : classes,
   };
 }
 
 function placeLabelled({ host: { arena } }: Session, prepared: Prepared, how: How): Placed {
   const { labels } = how;
-  const { X, targets, classes, notes, several } = prepared;
+  const { X, targets, classes, unknownClasses, notes, several } = prepared;
   const { offsets, warnings } = chooseOffsets(X, how);
   const read = { notes, warnings };
   const isNumber = labels === 'number' && several === undefined;
   const none = isNumber ? new Float64Array(rowsOf(X)) : new Int32Array(rowsOf(X)).fill(-1);
   const names = isNumber ? [] : classes.map(String);
-  const data = placeMatrix(arena, X, targets ?? none, { classes: names, offsets });
+  const matrix = placeMatrix(arena, X, targets ?? none, { classes: names, offsets });
+  const data = { ...matrix, ...(unknownClasses && { unknownClasses }) };
   if (several === undefined) {
     return { data: targets === undefined ? { ...data, unlabelled: true } : data, read, classes };
   }

@@ -1,5 +1,6 @@
 // Labels that the caller passes as a list: drops rows with a missing label, and finds the classes.
 import { configError } from '../base/errors.ts';
+import { unknownClassTarget } from '../base/unknown-classes.ts';
 import { lacksLabel } from '../data/missing.ts';
 import { checkNumbers, rowsOf, takeRows, type Numbers } from './matrix.ts';
 
@@ -92,4 +93,14 @@ export function numberLabels(y: Labels) {
   const classes = classesOf(y);
   const number = new Map<unknown, number>(classes.map((label, index) => [label, index]));
   return { classes, targets: Int32Array.from(y, (label) => number.get(label) ?? -1) };
+}
+
+/** The target of each label for a model with these classes, and the classes that the model lacks. */
+export function encodeLabels(y: Labels, classes: readonly string[]) {
+  const targets = new Map(classes.map((name, index) => [name, index]));
+  const unknownClasses = [...new Set(classesOf(y).map(String))].filter(
+    (name) => !targets.has(name),
+  );
+  unknownClasses.forEach((name, index) => targets.set(name, unknownClassTarget(index)));
+  return { unknownClasses, targets: Int32Array.from(y, (label) => targets.get(String(label))!) };
 }

@@ -4,11 +4,13 @@
 //     const found = await gridSearch(new Logistic(), { lambda: [1e-4, 1e-3, 1e-2] }, rows, 'churned');
 //     found.model; found.params; found.results;
 import { isRecord, valueOf, type Row } from '../anywhere/cells.ts';
-import { configError } from '../base/errors.ts';
-import { crossSplits } from '../judging/splits.ts';
-import { decisiveOf, meansOf, worthOf } from '../judging/worth.ts';
+import { configError, SystemError } from '../base/errors.ts';
+import { crossSplits, type Split } from '../judging/splits.ts';
+import { worthOf } from '../judging/worth.ts';
+import { rowsText } from '../judging/words.ts';
 import type { Metrics } from '../models/contract/options.ts';
-import type { LabelList } from './labels.ts';
+import { chooseGridMetric } from './grid-metric.ts';
+import { isMissing, type LabelList } from './labels.ts';
 import { rowsOf, takeRows, type Numbers } from './matrix.ts';
 import { isRows, type AnyRow, type ColumnOf } from './rows.ts';
 
@@ -38,7 +40,10 @@ export type FoldOptions = {
 };
 
 export type GridOptions = FoldOptions & {
-  /** The metric to optimise. The default is accuracy, r2, inertia or loss, whichever the model reports. */
+  /**
+   * The metric that compares all candidates. The default is accuracy, r2, inertia or loss, whichever the model reports.
+   * If all candidates have the same regression loss other than the squared error, it is that loss.
+   */
   readonly by?: string;
 };
 
@@ -109,6 +114,22 @@ const part = (X: Data, y: Target | undefined, rows: Int32Array) => ({
   y: typeof y === 'object' ? Array.from(rows, (row) => y[row]!) : y,
 });
 
+/** The error for a fold that leaves one class to train on, though the labels have more; undefined for other folds. */
+function explainSingleClass(labels: readonly unknown[], { train, held }: Split, fold: number) {
+  const listLabels = (rows: Int32Array) =>
+    Array.from(rows, (row) => labels[row]).flatMap((label) =>
+      isMissing(label) ? [] : [String(label)],
+    );
+  const [only, ...others] = new Set(listLabels(train));
+  const tested = listLabels(held);
+  const absent = tested.find((label) => label !== only);
+  if (only === undefined || others.length > 0 || absent === undefined) return undefined;
+  const rows = rowsText(tested.filter((label) => label === absent).length);
+  const rule = `fold ${fold} leaves only the class "${only}" to train on: it holds out the ${rows} of "${absent}"`;
+  const remedy = `add rows of "${absent}", so that each fold has some to train on`;
+  return new SystemError('ERR_DATA', `${rule}\n${remedy}`);
+}
+
 /** Metrics of each fold, by a model that was fitted to the others. `y`: the labels, or the name of their column. */
 export async function crossValidate<
   Params,
@@ -131,10 +152,13 @@ export async function crossValidate<
   };
   const known = withoutGroup(X, options, model.params as object);
   const scores: Metrics[] = [];
-  for (const split of crossSplits(facts, { folds, seed })) {
+  for (const [fold, split] of crossSplits(facts, { folds, seed }).entries()) {
     options.signal?.throwIfAborted();
     const [train, test] = [part(known, y, split.train), part(known, y, split.held)];
-    const fitted = await model.fit(train.X as never, train.y as never);
+    const fitted = await model.fit(train.X as never, train.y as never).catch((error: unknown) => {
+      const isOfData = error instanceof SystemError && error.code === 'ERR_DATA';
+      throw (isOfData && explainSingleClass(labels, split, fold + 1)) || error;
+    });
     const truth = typeof test.y === 'string' ? undefined : test.y;
     scores.push(await fitted.score(test.X as never, truth as never));
   }
@@ -143,10 +167,20 @@ export async function crossValidate<
 
 export type GridResult<Params> = {
   readonly params: Params;
-  /** Means over the folds. */
+  /** Means over the folds that have the metric: a fold with one class has no AUC. */
   readonly metrics: Metrics;
   readonly folds: readonly Metrics[];
 };
+
+function averageFolds(folds: readonly Metrics[]): Metrics {
+  const names = new Set(folds.flatMap((metrics) => Object.keys(metrics)));
+  return Object.fromEntries(
+    Array.from(names, (name) => {
+      const values = folds.flatMap((metrics) => metrics[name] ?? []);
+      return [name, values.reduce((sum, value) => sum + value, 0) / values.length];
+    }),
+  );
+}
 
 /** All combinations of the grid's values. */
 function* combinations<Params extends object>(
@@ -174,7 +208,7 @@ type Found<Params, Fitted> = {
 
 /**
  * Tries all combinations of options by cross-validation and fits the best one to all rows.
- * @throws ERR_CONFIG for a grid without values or a metric that the model does not have
+ * @throws ERR_CONFIG for a grid without values or a metric that cannot compare all candidates
  */
 export async function gridSearch<
   Params extends object,
@@ -189,15 +223,17 @@ export async function gridSearch<
   options: GridOptions = {},
 ): Promise<Found<Params, Fitted>> {
   const results: GridResult<Params>[] = [];
-  for (const params of combinations<Params>(grid as Record<string, readonly unknown[]>)) {
+  const values = grid as Record<string, readonly unknown[]>;
+  for (const params of combinations<Params>(values)) {
     const folds = await crossValidate(model.clone(params), X, y, options);
-    results.push({ params, metrics: meansOf(folds), folds });
+    results.push({ params, metrics: averageFolds(folds), folds });
   }
-  const [first] = results;
-  if (first === undefined) throw configError('every option of the grid must have values', 'none');
-  const known = Object.keys(first.metrics);
-  const { by = decisiveOf(first.metrics) } = options;
-  if (!known.includes(by)) throw configError(`by must be one of ${known.join(', ')}`, by);
+  if (results.length === 0) throw configError('every option of the grid must have values', 'none');
+  const by = chooseGridMetric(
+    values,
+    results.map(({ metrics }) => metrics),
+    options.by,
+  );
   const value = ({ metrics }: GridResult<Params>) => worthOf(metrics, by);
   const { params } = results.reduce((best, one) => (value(one) > value(best) ? one : best));
   const all = withoutGroup(X, options, model.params);

@@ -110,6 +110,9 @@ export const limits = {
   savedBytes: 4 * MiB,
   /** Rows are shuffled across hosts in rounds of about this many bytes, over all hosts together. */
   shuffleRoundBytes: 8 * MiB,
+  /** Size of a message with predictions for rank 0, and of all that a host computes before its turn to send. */
+  streamedBytes: 1 * MiB,
+  streamedAheadBytes: 64 * MiB,
   /** Maximum columns of a table with a reducer. A reducer needs whole rows, so a row must fit into one payload. */
   reducedColumnsMax: 65_536,
   /**

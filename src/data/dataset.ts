@@ -67,8 +67,8 @@ export type SampleBlock = {
   readonly rows: number;
   readonly nonzeros: number;
   /**
-   * The label of each row. Regression has f32 values. Classification has i32 indices into `classes`, with −1 for a
-   * label that the training data lacks.
+   * The label of each row. Regression has f32 values. Classification has i32 indices into `classes`, with −1 for no
+   * label, and −2, −3, … for the `unknownClasses`.
    */
   readonly target: number;
   /** Numeric labels as given, an f64 for each row. Absent if `target` has all their digits. */
@@ -151,6 +151,8 @@ export type Samples = LabelScaling & {
   readonly base: number;
   /** Label texts in class order: by value if all are numbers, else by text. */
   readonly classes: readonly string[];
+  /** Classes of these rows that the training data lacks. */
+  readonly unknownClasses?: readonly string[];
   /** For a training set: the positive class (judging/wanted.ts). */
   readonly wanted?: string;
   /** Names of the columns where the file has them. */
@@ -296,8 +298,8 @@ export type Ratings = {
  *
  *   rowStart: (documents + 1) × i32, counted from the block's first entry
  *   index: nonzeros × i32, 0-based word, ascending in a document    count: nonzeros × i32, ≥ 1
- *   target: documents × i32, index into the corpus' `classes`; −1: no label, or one that the
- *   training data did not have
+ *   target: documents × i32, index into the corpus' `classes`; −1: no label; −2, −3, …: the
+ *   `unknownClasses`
  */
 export type CorpusBlock = {
   readonly documents: number;
@@ -336,6 +338,7 @@ export type Corpus = {
   /** Label texts in class order, as in `Samples`; empty without labels. */
   readonly classes: readonly string[];
   /** See `Samples`. */
+  readonly unknownClasses?: readonly string[];
   readonly wanted?: string;
   /** The table column that had the labels; `name` is '' if it has none. Later tables are read the same way. */
   readonly labelColumn?: { readonly name: string; readonly at: number; readonly columns: number };

@@ -10,7 +10,14 @@ import type { Report } from '../judging/report.ts';
 import type { Arena } from '../memory/arena.ts';
 import { readTrueLabels } from '../models/contract/evaluate.ts';
 import type { Model, Session, TrainRequest } from '../models/contract/model.ts';
-import { categoriesOf, copiesIn, firstCopies, type Copies, type Grouping } from './row-groups.ts';
+import {
+  categoriesOf,
+  copiesIn,
+  firstCopies,
+  hashRows,
+  type Copies,
+  type Grouping,
+} from './row-groups.ts';
 import { columnOf } from '../data/rows/columns.ts';
 import { tryTraining } from './held-back.ts';
 import type { OtherRows } from './unseen-types.ts';
@@ -74,9 +81,16 @@ function findCopies(arena: Arena, data: Samples): Found | undefined {
 }
 
 /** Number of test rows that are also in the training set; undefined if they are few, or equal by chance. */
-export function learntRows(arena: Arena, learnt: Samples, tested: Samples): number | undefined {
+export async function learntRows(
+  session: Session,
+  learnt: Samples,
+  tested: Samples,
+): Promise<number | undefined> {
   if (learnt.labels === 'none' || learnt.storage !== tested.storage) return undefined;
-  const { copies, byChance } = copiesIn(arena, tested, learnt);
+  const { copies, byChance } = copiesIn(
+    await hashRows(session, tested),
+    await hashRows(session, learnt),
+  );
   const more = { ...copies, same: copies.same - byChance };
   return matter(more, tested.rows) ? copies.same : undefined;
 }

@@ -184,6 +184,8 @@ export function programModel({ remarks, input, ...own }: Opened): Model<Dataset>
     ...(labels !== undefined && { labels }),
     whole: program.spread !== true || input === 'ratings',
     spreads: (data, given) => hasCachedTable(own, data, given),
+    skipsTest: (data, given, hosts) =>
+      whyUnscored(own, hosts > 1 && hasCachedTable(own, data, given)) !== undefined,
     readsFiles: isOwn(program) && program.model.loads,
     ...(isOwn(program) && program.model.shuffle === true && { shuffles: () => true }),
     options: specsOf(tableOf(options ?? {})),

@@ -3,6 +3,8 @@ import type { SampleBlock, Samples } from '../data/dataset.ts';
 import type { CategoryColumn, CodeColumn } from '../data/table/schema.ts';
 import type { Arena } from '../memory/arena.ts';
 import { readTrueLabels } from '../models/contract/evaluate.ts';
+import type { Session } from '../models/contract/model.ts';
+import { rowsHere } from '../models/rows.ts';
 
 /** A column whose categories group the rows. */
 export type Grouping = CategoryColumn | CodeColumn;
@@ -113,7 +115,7 @@ function keyOf(parts: readonly Int32Array[]): number {
 
 /** A hash of the cells of each row on this host. */
 function keysOf(arena: Arena, data: Samples): Float64Array {
-  const keys = new Float64Array(data.rows);
+  const keys = new Float64Array(rowsHere(data));
   let row = 0;
   for (const block of data.blocks) {
     for (const cells of wordsOf(arena, data, block)) keys[row++] = keyOf(cells);
@@ -138,11 +140,36 @@ export function firstCopies(arena: Arena, data: Samples) {
   return { groups, copies };
 }
 
+/** The hash of the cells of each row, and its label. */
+export type HashedRows = { readonly keys: Float64Array; readonly labels: ArrayLike<number> };
+
+/** Hashes the rows of all hosts. Only rank 0 gets them; all hosts must call this. */
+export async function hashRows(
+  { host: { arena }, world }: Pick<Session, 'host' | 'world'>,
+  data: Samples,
+): Promise<HashedRows> {
+  const local = { keys: keysOf(arena, data), labels: readTrueLabels(arena, data) };
+  if (world.size === 1) return local;
+  const { streamRows } = await import('../models/contract/stream-rows.ts');
+  const length = world.rank === 0 ? data.rows : 0;
+  const [keys, labels] = [new Float64Array(length), new Float64Array(length)];
+  await streamRows(world, {
+    localRows: local.keys.length,
+    totalRows: data.rows,
+    batches: [{ ...local, rows: local.keys.length }],
+    receive(batch, first) {
+      keys.set(batch.keys, first);
+      labels.set(batch.labels, first);
+    },
+  });
+  return { keys, labels };
+}
+
 /** Number of rows of `data` that have an equal row in `learnt`, and the number to expect by chance. */
-export function copiesIn(arena: Arena, data: Samples, learnt: Samples) {
-  const labels = readTrueLabels(arena, learnt);
+export function copiesIn(data: HashedRows, learnt: HashedRows) {
+  const { labels } = learnt;
   const known = new Map<number, { readonly label: number; rows: number }>();
-  keysOf(arena, learnt).forEach((key, row) => {
+  learnt.keys.forEach((key, row) => {
     const own = known.get(key) ?? { label: labels[row]!, rows: 0 };
     own.rows += 1;
     known.set(key, own);
@@ -150,10 +177,9 @@ export function copiesIn(arena: Arena, data: Samples, learnt: Samples) {
   let twins = 0;
   for (const { rows } of known.values()) twins += rows > 1 ? rows : 0;
   const copies: Copies = { same: 0, other: 0 };
-  const truth = readTrueLabels(arena, data);
-  keysOf(arena, data).forEach((key, row) => {
+  data.keys.forEach((key, row) => {
     const own = known.get(key);
-    if (own !== undefined) copies[own.label === truth[row] ? 'same' : 'other'] += 1;
+    if (own !== undefined) copies[own.label === data.labels[row] ? 'same' : 'other'] += 1;
   });
-  return { copies, byChance: (twins / Math.max(1, learnt.rows)) * data.rows };
+  return { copies, byChance: (twins / Math.max(1, learnt.keys.length)) * data.keys.length };
 }

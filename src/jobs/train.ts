@@ -2,6 +2,7 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { areSmall } from '../base/small-files.ts';
 import type { World } from '../base/world.ts';
+import type { Samples } from '../data/dataset.ts';
 import { placeAt } from '../data/remote/address.ts';
 import type { Wish } from '../judging/operating-point.ts';
 import { chooseVariant } from '../memory/kernels.ts';
@@ -88,10 +89,11 @@ async function learn(loaded: Loaded, asked: TrainJob, keeping: Checkpoint['keepi
   allHooks.onEndable?.((by) => saving.endEarly(by));
   const endReport =
     job.watched === true ? host.report?.(loaded.startMs, allHooks.onEvent) : undefined;
-  // A single host scores the test file afterwards, as `evaluate` does.
-  const judgedHere = world.size === 1 && hasReport(model, job.options, data);
+  // The test file is scored afterwards, as `evaluate` does it.
+  const isSkipped = model.skipsTest?.(data as Samples, job.options, world.size) === true;
+  const judgedHere = !isSkipped && hasReport(model, job.options, data);
   const files = judgedHere ? test : undefined;
-  const learntFrom = countLearnt(session, data, files);
+  const learntFrom = await countLearnt(session, data, files);
   const lag = monitorEventLoopDelay({ resolution: lagTickMs });
   lag.enable();
   const beganMs = performance.now();

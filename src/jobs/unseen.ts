@@ -1,6 +1,7 @@
 // Evaluates a training on unseen rows: test files, or a held-out part of the training rows.
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
+import { together } from '../base/together.ts';
 import type { World } from '../base/world.ts';
 import { cellsOf, countOf, type Dataset, type Samples } from '../data/dataset.ts';
 import { partsOf } from '../data/rows/parts.ts';
@@ -180,16 +181,16 @@ async function judgeHeldBack(
 }
 
 /** Counts the test rows that are also training rows, if that is quick. Call it before training scales the rows. */
-export function countLearnt(
-  { host }: Session,
+export async function countLearnt(
+  session: Session,
   data: Dataset,
   tested: Dataset | undefined,
-): number | undefined {
-  if (tested?.kind !== 'samples') return undefined;
-  if (data.kind !== 'samples' || data.spill !== undefined || tested.spill !== undefined)
-    return undefined;
+): Promise<number | undefined> {
+  if (data.kind !== 'samples' || tested?.kind !== 'samples') return undefined;
   if (cellsOf(data) + cellsOf(tested) > limits.triedCellsMax) return undefined;
-  return learntRows(host.arena, data, tested);
+  const isInMemory = data.spill === undefined && tested.spill === undefined;
+  const hosts = await together(session.world, 'in memory', (talk) => talk.exchange(isInMemory));
+  return hosts.every(Boolean) ? learntRows(session, data, tested) : undefined;
 }
 
 /** Evaluates the model on held-out rows and on test files. */

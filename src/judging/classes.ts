@@ -1,7 +1,11 @@
 // Evaluates predicted classes and their probabilities, overall and per class.
 //
-//   log loss   −(1/n) Σ ln p(true class)
+//   log loss   −(1/n) Σ ln max(p(true class), ε)
 //   Brier      two classes: (1/n) Σ (p(second) − y)²; more: (1/n) Σ_i Σ_k (p_ik − y_ik)²
+//
+// The definitions are scikit-learn's. A class that the training data lacks counts like any other: the model never
+// predicts it, and gives it probability 0. The report lists such classes after the model's.
+import { unknownClassIndex } from '../base/unknown-classes.ts';
 import { marginOfShare } from './margins.ts';
 import { judgeRanking } from './ranking.ts';
 import type { ClassReport, Mistake, OneClass } from './report.ts';
@@ -12,7 +16,9 @@ export type Scored = {
   readonly classes: readonly string[];
   /** Index of the class of interest, or −1. Default: the choice of wanted.ts. */
   readonly wanted?: number;
-  /** Class index of each row; −1 if the model does not know the row's label. */
+  /** Names of the classes that the rows have and the model lacks. */
+  readonly unknownClasses?: readonly string[] | undefined;
+  /** Class index of each row; −1 without a label, and below that for an unknown class (base/unknown-classes.ts). */
   readonly truth: Int32Array;
   /** Rows × classes, row-major. */
   readonly probabilities?: Float32Array;
@@ -20,6 +26,10 @@ export type Scored = {
   readonly scores?: Float32Array;
 };
 
+/** ε of the log loss: that of scikit-learn for float64. assembly/trees/judge.ts has it, too. */
+const probabilityMin = Number.EPSILON;
+/** Stands for the unknown classes of a file whose reader does not keep their names. */
+const unnamedClass = '(unknown)';
 const confusionMax = 100;
 const mistakesMax = 20;
 /** Ranking metrics sort the rows once per class, so they are skipped above this many rows × classes. */
@@ -46,12 +56,12 @@ export function sidesOf(
   let [own, others] = [0, 0];
   for (const label of truth) {
     if (label === one) own += 1;
-    else if (label >= 0) others += 1;
+    else if (label !== -1) others += 1;
   }
   const sides = [new Float64Array(own), new Float64Array(others)] as const;
   const counts = [0, 0];
   truth.forEach((label, row) => {
-    if (label < 0) return;
+    if (label === -1) return;
     const side = label === one ? 0 : 1;
     const score =
       probabilities === undefined ? values[row * K + one]! : oddsOf(probabilities, row, K, one);
@@ -63,17 +73,13 @@ export function sidesOf(
 const share = (part: number, whole: number) => (whole === 0 ? null : part / whole);
 
 /** Predictions for a batch of rows. */
-type Said = Pick<Scored, 'probabilities' | 'scores'> & {
-  readonly best: Int32Array;
-  /** The log loss clips probabilities to at least this value. */
-  readonly least?: number;
-};
+type Said = Pick<Scored, 'probabilities' | 'scores'> & { readonly best: Int32Array };
 
 /** Sums over all batches so far. */
 type Sums = {
-  /** Row counts, keyed by true class × number of classes + predicted class. */
+  /** Row counts, keyed by true class × number of the model's classes + predicted class. */
   readonly counts: Map<number, number>;
-  /** `known`: rows whose label the model knows. `shared`: how many of them have probabilities. */
+  /** `known`: rows whose label the model knows. `shared`: labelled rows that have probabilities. */
   known: number;
   shared: number;
   losses: number;
@@ -87,18 +93,22 @@ export type Judged = Scored & Said;
 function addRows(
   sums: Sums,
   { classes: { length: K }, truth }: Pick<Scored, 'classes' | 'truth'>,
-  { best, probabilities, least = 1e-30 }: Said,
+  { best, probabilities }: Said,
   first: number,
 ): void {
   best.forEach((said, row) => {
-    const label = truth[first + row]!;
-    if (label < 0) return;
+    const target = truth[first + row]!;
+    if (target === -1) return;
+    const isKnown = target >= 0;
+    const label = isKnown ? target : K + unknownClassIndex(target);
     const cell = label * K + said;
     sums.counts.set(cell, (sums.counts.get(cell) ?? 0) + 1);
-    sums.known += 1;
+    if (isKnown) sums.known += 1;
     if (probabilities === undefined) return;
     sums.shared += 1;
-    sums.losses -= Math.log(Math.max(probabilities[row * K + label]!, least));
+    const probability = isKnown ? probabilities[row * K + label]! : 0;
+    sums.losses -= Math.log(Math.max(probability, probabilityMin));
+    if (!isKnown) sums.squares += 1;
     for (let k = 0; k < K; k++) {
       sums.squares += (probabilities[row * K + k]! - (k === label ? 1 : 0)) ** 2;
     }
@@ -118,6 +128,16 @@ const meanOf = (values: readonly (number | null)[]) => {
 
 type Cells = readonly Mistake[];
 
+/** AUC and average precision of a class against all others. `rows`, `total`: its rows, and all labelled rows. */
+function rankClass(ranked: Scored, index: number, rows: number, total: number) {
+  if (index < ranked.classes.length) {
+    const sides = sidesOf(ranked, index);
+    return sides && judgeRanking(...sides);
+  }
+  // All rows have the same score for an unknown class.
+  return rows > 0 && rows < total ? { auc: 0.5, averagePrecision: rows / total } : undefined;
+}
+
 /** Precision, recall and ranking of each class. `ranked`: the rows with their scores, unless they are too many. */
 function eachClass(labels: readonly string[], cells: Cells, ranked: Scored | undefined) {
   const real = new Float64Array(labels.length);
@@ -128,9 +148,9 @@ function eachClass(labels: readonly string[], cells: Cells, ranked: Scored | und
     said[to]! += count;
     if (from === to) right[from]! += count;
   }
+  const total = real.reduce((sum, count) => sum + count, 0);
   return labels.map((label, k): OneClass => {
-    const sides = ranked && sidesOf(ranked, k);
-    const ranking = sides && judgeRanking(...sides);
+    const ranking = ranked && rankClass(ranked, k, real[k]!, total);
     return {
       label,
       rows: real[k]!,
@@ -148,18 +168,26 @@ function eachClass(labels: readonly string[], cells: Cells, ranked: Scored | und
 function reportBy(
   {
     classes: labels,
+    unknownClasses = [],
     wanted = wantedClass(labels),
     truth: { length: rows },
-  }: Pick<Scored, 'classes' | 'wanted' | 'truth'>,
+  }: Pick<Scored, 'classes' | 'unknownClasses' | 'wanted' | 'truth'>,
   { counts, known, shared, losses, squares }: Sums,
   scored: Scored | undefined,
 ): ClassReport {
   const cells = [...counts].map(([cell, own]): Mistake => {
     return { from: Math.floor(cell / labels.length), to: cell % labels.length, rows: own };
   });
-  const classes = eachClass(labels, cells, scored);
+  const length = cells.reduce((count, { from }) => Math.max(count, from + 1), labels.length);
+  const names = Array.from(
+    { length },
+    (_, k) => labels[k] ?? unknownClasses[k - labels.length] ?? unnamedClass,
+  );
+  const classes = eachClass(names, cells, scored);
   const present = classes.filter((one) => one.rows > 0);
-  const most = classes.reduce((best, one) => (one.rows > best.rows ? one : best));
+  const most = classes
+    .slice(0, labels.length)
+    .reduce((best, one) => (one.rows > best.rows ? one : best));
   const ranked = labels.length === 2 ? classes.slice(wanted, wanted + 1) : present;
   const auc = meanOf(ranked.map((one) => one.auc));
   const averagePrecision = meanOf(ranked.map((one) => one.averagePrecision));
@@ -173,13 +201,13 @@ function reportBy(
     guess: { label: most.label, accuracy: most.rows / rows },
     classes,
     ...(wanted >= 0 && { wanted: labels[wanted]! }),
-    ...(labels.length <= confusionMax && { confusion: matrixOf(labels.length, cells) }),
+    ...(length <= confusionMax && { confusion: matrixOf(length, cells) }),
     mistakes: cells
       .filter(({ from, to }) => from !== to)
       .sort((a, b) => b.rows - a.rows || a.from - b.from || a.to - b.to)
       .slice(0, mistakesMax),
     balancedAccuracy: meanOf(present.map((one) => one.recall)) ?? 0,
-    macroF1: meanOf(present.map((one) => one.f1)) ?? 0,
+    macroF1: meanOf(classes.map((one) => one.f1)) ?? 0,
     ...(auc !== undefined && { auc }),
     ...(averagePrecision !== undefined && { averagePrecision }),
     ...(shared > 0 && {
@@ -200,11 +228,11 @@ export type ClassJudge = {
 
 /** Evaluates predictions batch by batch, and keeps scores only for ranking. `room`: memory limit for that, in bytes. */
 export function openClassJudge(
-  { classes, wanted }: Pick<Scored, 'classes' | 'wanted'>,
+  { classes, unknownClasses, wanted }: Pick<Scored, 'classes' | 'unknownClasses' | 'wanted'>,
   truth: Int32Array,
   room = Infinity,
 ): ClassJudge {
-  const known = { classes, truth, ...(wanted !== undefined && { wanted }) };
+  const known = { classes, unknownClasses, truth, ...(wanted !== undefined && { wanted }) };
   const sums: Sums = { counts: new Map(), known: 0, shared: 0, losses: 0, squares: 0 };
   const cells = truth.length * classes.length;
   const isUnranked = cells > rankedMax || truth.length * rankedBytes(classes.length) > room;

@@ -89,7 +89,7 @@ function calibrationOf({ classes, truth }: Scored, shares: Float32Array, one: nu
   truth.forEach((label, row) => {
     const share = shares[row * classes.length + one]!;
     const bin = sums[Math.min(bins - 1, Math.floor(share * bins))];
-    if (label < 0 || bin === undefined) return;
+    if (label === -1 || bin === undefined) return;
     bin.rows += 1;
     bin.predicted += share;
     if (label === one) bin.found += 1;
@@ -110,7 +110,7 @@ function calibrationOf({ classes, truth }: Scored, shares: Float32Array, one: nu
 
 /** One-vs-rest curves of the largest classes. None if the model has no scores, or if one side has no rows. */
 export function classCurves(judged: Scored, { classes }: ClassReport): readonly ClassCurves[] {
-  const largest = [...classes.keys()].sort((a, b) => classes[b]!.rows - classes[a]!.rows);
+  const largest = [...judged.classes.keys()].sort((a, b) => classes[b]!.rows - classes[a]!.rows);
   const { probabilities } = judged;
   return largest.slice(0, classesMax).flatMap((one): ClassCurves[] => {
     // A class without an AUC has no curve either.

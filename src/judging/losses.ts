@@ -17,7 +17,7 @@ export type NumberLoss =
   | { readonly kind: 'quantile'; readonly quantile: number };
 
 /** The metric of each loss. */
-export const lossNames = {
+const lossNames = {
   poisson: 'deviance',
   gamma: 'deviance',
   tweedie: 'deviance',

@@ -30,6 +30,7 @@ export type ClassReport = {
   readonly margin?: number;
   /** Accuracy of always predicting the most frequent label. */
   readonly guess: { readonly label: string; readonly accuracy: number };
+  /** The model's classes, and then those that only the rows have. */
   readonly classes: readonly OneClass[];
   /** The class of interest; absent for more than two classes, unless the training named one. */
   readonly wanted?: string;
@@ -37,13 +38,14 @@ export type ClassReport = {
   readonly confusion?: readonly (readonly number[])[];
   /** The most frequent first, at most 20. */
   readonly mistakes: readonly Mistake[];
-  /** Means over the classes that have rows. */
+  /** Mean recall of the classes that have rows. */
   readonly balancedAccuracy: number;
+  /** Mean F1 of the classes that have rows or are predicted. */
   readonly macroF1: number;
   /** Scores of the class of interest if there are two classes, else means over all classes. */
   readonly auc?: number;
   readonly averagePrecision?: number;
-  /** Log loss over the rows whose label is known. */
+  /** Log loss of the model's probabilities, which are clipped at 2⁻⁵². */
   readonly logLoss?: number;
   readonly brier?: number;
 };

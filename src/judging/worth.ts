@@ -21,15 +21,15 @@ const smaller = new Set([
   'objective',
   'meanObjective',
 ]);
-const decisive = ['accuracy', ...losses, 'r2', 'inertia', 'loss'];
+const decisive = ['accuracy', ...losses, 'r2', 'rmse', 'inertia', 'loss'];
 
 /** The metric to compare by if the user named none. */
 export const decisiveOf = (metrics: Metrics): string =>
   decisive.find((name) => name in metrics) ?? '';
 
-/** The metric, signed so that larger is better; −Infinity if it is missing. */
+/** The metric, signed so that larger is better; −Infinity if it is missing or NaN. */
 export const worthOf = (metrics: Metrics, by: string): number =>
-  by in metrics ? (smaller.has(by) ? -1 : 1) * metrics[by]! : -Infinity;
+  !Number.isNaN(metrics[by] ?? NaN) ? (smaller.has(by) ? -1 : 1) * metrics[by]! : -Infinity;
 
 export function meansOf(folds: readonly Metrics[]): Metrics {
   // Keeps only metrics that all folds have: a fold that lacks one of two classes has no AUC.

@@ -100,13 +100,16 @@ onEveryBuild('trees: votes become classes, and scores numbers', (lab) => {
     lab.output(new Float64Array(4)),
   ];
   const scores = lab.input(Float32Array.from(votes));
-  lab.kernels.trees_classes(n, rows, 2, 2, 0, scores, shares, best, sums);
+  lab.kernels.trees_classes(n, rows, 2, 2, 0, 0.5, scores, shares, best, sums);
   assert.equal([...lab.f32(shares, 8)], [0.75, 0.25, 0.25, 0.75, 1, 0, 1, 0]);
   assert.equal([...lab.i32(best, 4)], [0, 1, 0, 0]);
   const [loss, ...counts] = lab.f64(sums, 4);
   // A class without votes counts as half a vote of four.
   close(loss!, -2 * Math.log(0.75) - Math.log(0.125), 1e-12, 'loss');
   assert.equal(counts, [4, 1, 4], 'known, wrong, judged');
+  const clipped = lab.output(new Float64Array(4));
+  lab.kernels.trees_classes(n, rows, 2, 2, 0, 0, scores, shares, best, clipped);
+  close(lab.f64(clipped, 1)[0]!, -2 * Math.log(0.75) + 52 * Math.LN2, 1e-12, 'log loss');
 
   const ys = [1, 2, 3, 4, 5];
   const targets = directory(lab, storages.dense, ys);

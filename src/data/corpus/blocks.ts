@@ -8,7 +8,7 @@ import type { Session } from '../load/session.ts';
 import { completed, rowsHere } from '../load/shares.ts';
 import { cutDocuments, cutBlocks, type RawRows } from '../rows/cut.ts';
 import { sumOf } from '../lists.ts';
-import { classesIn, renumber, alikeText } from '../load/classes.ts';
+import { classesIn, pickUnknownClasses, renumber, alikeText } from '../load/classes.ts';
 import { joined } from '../../base/joined.ts';
 import type { Format, Probe } from '../probe/shapes.ts';
 
@@ -53,7 +53,8 @@ export async function labelledBlocks(
   const { classes = [], warnings: unknown = [] } = kept ?? {};
   const alike = !optional && !known && alikeText(classes, 'write them alike to make');
   const warnings = alike ? [alike] : unknown;
-  return { documents: rows, blocks, named, classes, warnings, ...(!kept && { isLeftOut: true }) };
+  const labelling = { ...(kept && pickUnknownClasses(kept)), ...(!kept && { isLeftOut: true }) };
+  return { documents: rows, blocks, named, classes, warnings, ...labelling };
 }
 
 /** Selects this host's documents, and returns them with the index of the first one. */

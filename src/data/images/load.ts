@@ -20,7 +20,7 @@ import { converted, imageFormats, MAGIC_BYTES, otherFormat } from './header.ts';
 import type { ListedImage } from './table.ts';
 import { isForTraining, type LoadedSamples, type SamplesOptions } from '../load/sample-options.ts';
 import { countsOf, someOf, sumOf, where } from '../lists.ts';
-import { classesOfSamples } from '../load/classes.ts';
+import { classesOfSamples, pickUnknownClasses } from '../load/classes.ts';
 import { placeExactLabels } from '../exact-labels.ts';
 import { labelledAt } from '../targets.ts';
 
@@ -375,6 +375,7 @@ export async function loadImages(
     first,
     scale: isDeep ? 1 : 1 / 255,
     classes: isNumeric ? [] : classes.classes,
+    ...pickUnknownClasses(classes),
     image,
     notes,
     ids: {

@@ -2,6 +2,7 @@
 // order, so each block's numbers are remapped.
 import { SystemError } from '../../base/errors.ts';
 import { lacksLabel } from '../missing.ts';
+import { unknownClassTarget } from '../../base/unknown-classes.ts';
 import { isNumber } from '../probe/cells.ts';
 import { labelTexts, type Step } from '../tasks.ts';
 import { breather, distinctLabels, type Parsed, type PlacedPiece } from './files.ts';
@@ -10,7 +11,7 @@ import { someOf, placeIntegers, groupsOf } from '../lists.ts';
 import type { Session } from './session.ts';
 import { truthPairs } from '../../base/truths.ts';
 
-/** Derives the classes from the labels, or uses the `known` ones. `numberOf` maps a label to its class, or −1. */
+/** Derives the classes from the labels, or uses the `known` ones. `numberOf` maps a label to its target. */
 export function classesIn(
   texts: ReadonlySet<string>,
   known: readonly string[] | undefined,
@@ -28,17 +29,31 @@ export function classesIn(
     else numbers.set(key, number);
     found.set(text, number);
   }
+  const labels = unknown.filter((text) => !lacksLabel(text));
+  const unknownClasses = classNames(new Set(labels));
+  const indices = new Map(unknownClasses.map((name, index) => [name, index]));
+  const areNumeric = areNumbers(labels);
+  for (const text of labels) {
+    found.set(text, unknownClassTarget(indices.get(keyOf(text, areNumeric))!));
+  }
   const numberOf = (text: string | undefined) => found.get(text) ?? -1;
   const warnings =
     unknown.length === 0 ? [] : [`labels that the training data does not have: ${someOf(unknown)}`];
-  return { classes: known ?? classes, numberOf, unknown, warnings };
+  return { classes: known ?? classes, numberOf, unknown, unknownClasses, warnings };
 }
 
 /** The known classes, followed by the labels that are none of them. */
 export function extendClasses(known: readonly string[], texts: Iterable<string>): string[] {
-  const { unknown } = classesIn(new Set(texts), known);
-  return [...known, ...classNames(new Set(unknown.filter((text) => !lacksLabel(text))))];
+  return [...known, ...classesIn(new Set(texts), known).unknownClasses];
 }
+
+/** The field `unknownClasses` of a data set; absent if there are none. */
+export const pickUnknownClasses = ({
+  unknownClasses = [],
+}: {
+  readonly classes: readonly string[];
+  readonly unknownClasses?: readonly string[];
+}) => (unknownClasses.length === 0 ? {} : { unknownClasses });
 
 /** Finds the classes of samples. Warns of unknown labels, and of labels that differ only in spelling. */
 export function classesOfSamples(texts: ReadonlySet<string>, options: SamplesOptions) {

@@ -11,7 +11,7 @@ import { rowsHere } from './shares.ts';
 import { requireStorage } from './text-samples.ts';
 import type { LoadedSamples, SamplesOptions } from './sample-options.ts';
 import { errorAt } from '../parse/codes.ts';
-import { classesOfSamples } from './classes.ts';
+import { classesOfSamples, pickUnknownClasses } from './classes.ts';
 import { filledWith } from '../lists.ts';
 import { placeExactLabels } from '../exact-labels.ts';
 import { labelledAt } from '../targets.ts';
@@ -128,7 +128,7 @@ export async function loadIdx(
   requireStorage(probes[0]?.path ?? '', false, options);
   const { images, labels, rows, columns, rowBytes, image } = checkShapes(probes, options);
   const { floats } = shapeOf(images);
-  const { target, exact, classes, warnings } = labels
+  const { target, exact, warnings, ...labelling } = labels
     ? await readLabels(session, labels, rows, options)
     : {
         target: filledWith(session.arena, rows, -1),
@@ -149,7 +149,8 @@ export async function loadIdx(
     ...(exact && {
       blocks: labelledAt(read.blocks, target + 4 * read.first, exact + 8 * read.first),
     }),
-    classes,
+    classes: labelling.classes,
+    ...pickUnknownClasses(labelling),
     warnings,
     ...(image !== undefined && { image }),
     ...(labels === undefined && { unlabelled: true as const }),

@@ -14,7 +14,7 @@ import type { Session } from './session.ts';
 import { ownRows } from './shares.ts';
 import { leftOut, requireStorage } from './text-samples.ts';
 import { isForTraining, type LoadedSamples, type SamplesOptions } from './sample-options.ts';
-import { classesOf } from './classes.ts';
+import { classesOf, pickUnknownClasses } from './classes.ts';
 import { allocateCleared } from '../../memory/arena.ts';
 import { filledWith } from '../lists.ts';
 import { labelledAt } from '../targets.ts';
@@ -123,7 +123,7 @@ async function readLabels(session: Session, probe: Probe, rows: number, options:
   const pieces = parsed.pieces.map((piece) =>
     piece.storage === 'triples' ? { ...piece, target: piece.value, index: piece.target } : piece,
   );
-  const { classes, warnings } = await classesOf(session, pieces, options);
+  const labelling = await classesOf(session, pieces, options);
   const target = filledWith(session.arena, rows, NO_LABEL);
   let row = 0;
   const steps = pieces.map(({ rows: n, target: from, index: at, storage }): Step => {
@@ -142,7 +142,7 @@ async function readLabels(session: Session, probe: Probe, rows: number, options:
   const exact = isExact
     ? placeExactLabels(arena, readExactLabels(arena, { blocks: pieces }))
     : undefined;
-  return { target, exact, classes, warnings };
+  return { target, exact, ...labelling };
 }
 
 function noLabels({ arena }: Session, rows: number, { labels, like }: SamplesOptions) {
@@ -197,6 +197,7 @@ export async function loadMtx(
     nonzeros: data.nonzeros,
     base: sparse ? 1 : 0,
     classes: labels.classes,
+    ...pickUnknownClasses(labels),
     ...ownRows(session, blocks, { rows, stride: data.stride, storage: data.storage }),
     warnings: [...leftOut(data.dropped, columns), ...labels.warnings],
   };

@@ -4,7 +4,7 @@ import { limits } from '../../base/limits.ts';
 import { plainSamples, type Labelling, type SampleBlock } from '../dataset.ts';
 import type { Probe } from '../probe/shapes.ts';
 import type { Step } from '../tasks.ts';
-import { numberGroups, classesOf } from './classes.ts';
+import { numberGroups, classesOf, pickUnknownClasses } from './classes.ts';
 import type { PlacedPiece } from './files.ts';
 import { houseRows, type Sampled } from './housing.ts';
 import type { Session } from './session.ts';
@@ -127,6 +127,7 @@ export async function loadLibsvm(
     ...ownRows(session, blocks, { rows, stride: 0, storage: 'csr' }),
     nonzeros: sumOf(pieces, (piece) => piece.nonzeros),
     classes: merged.classes,
+    ...pickUnknownClasses(merged),
     ...(group !== undefined && { groups: await numberGroups(parsed, `${path} has no qid: entry`) }),
     warnings: [
       ...probes.flatMap(({ notes = [] }) => notes),

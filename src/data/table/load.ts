@@ -9,7 +9,7 @@
 import { SystemError } from '../../base/errors.ts';
 import { parseFiles, type Parsed, type FilePlan } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
-import { numberGroups, classesOf } from '../load/classes.ts';
+import { numberGroups, classesOf, pickUnknownClasses } from '../load/classes.ts';
 import { ownRows, shareOf } from '../load/shares.ts';
 import { houseRows } from '../load/housing.ts';
 import { denseBlocks, denseLayout, sketched, blockOf } from '../load/text-samples.ts';
@@ -224,7 +224,7 @@ export async function loadTable(
   const { session, parsed } = await parseRows(given, plans, options);
   const { pieces, rows } = parsed;
   const cells = tallied(parsed, shapeOf(first).fields, placing);
-  const { classes, warnings } = await labelRows(session, parsed, training, options);
+  const { warnings, ...labelling } = await labelRows(session, parsed, training, options);
   const { blocks, ...form } = sparse
     ? { storage: 'csr' as const, stride: 0, blocks: pieces.map(blockOf) }
     : await denseBlocks(session, pieces, columns);
@@ -245,7 +245,8 @@ export async function loadTable(
     labels: targets ? 'none' : labels,
     ...own,
     nonzeros: sumOf(pieces, ({ nonzeros }) => nonzeros),
-    classes,
+    classes: labelling.classes,
+    ...pickUnknownClasses(labelling),
     columnNames: plain && !schema.named ? [] : columnNames(schema),
     schema,
     ...(placing.label === undefined && { unlabelled: true as const }),

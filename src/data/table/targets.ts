@@ -5,6 +5,7 @@
 //
 // Files that are read later may lack some of the targets.
 import { refuse, SystemError } from '../../base/errors.ts';
+import { unknownClassTarget } from '../../base/unknown-classes.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { SampleBlock, Samples, Target } from '../dataset.ts';
 import { classNames } from '../load/classes.ts';
@@ -107,9 +108,11 @@ export const widthsOf = ({ features }: Pick<Schema, 'features'>): number =>
 /** Returns a function that maps a target's cell to its class index. Numeric targets pass unchanged. */
 function converter({ kind, categories }: TargetColumn): (cell: number) => number {
   if (categories === undefined) return (cell) => cell;
-  if (kind === 'code') return (cell) => (Number.isNaN(cell) ? -1 : cell);
+  // The parser does not keep the texts of unknown categories, so they are one class.
+  const unknown = unknownClassTarget(0);
+  if (kind === 'code') return (cell) => (Number.isNaN(cell) ? unknown : cell);
   const places = new Map(categories.map((name, k) => [Math.fround(Number(name)), k]));
-  return (cell) => places.get(cell) ?? -1;
+  return (cell) => places.get(cell) ?? unknown;
 }
 
 /** Removes columns `first` and above from a block, and passes their cells to `put`. Sparse zeros are skipped. */

@@ -22,6 +22,7 @@ import type { Stored } from './stored-rules.ts';
 import type { Sketched } from './needs.ts';
 import type { Unused } from './unused.ts';
 import { addShuffling } from './shuffling.ts';
+import { noMetrics, withSharedMetrics } from './shared-metrics.ts';
 import { seeing } from './seen.ts';
 import { weighing, weightsOption, type SampleWeights } from './weighing.ts';
 import type { Judgement, Learnt, OfRun } from './learnt.ts';
@@ -42,6 +43,7 @@ type Parts<Kind extends Dataset['kind'], O extends OptionTable, Data extends Dat
   | 'options'
   | 'everyday'
   | 'train'
+  | 'evaluate'
   | 'cutBy'
   | 'mustNotSpill'
   | 'needs'
@@ -67,6 +69,8 @@ type Parts<Kind extends Dataset['kind'], O extends OptionTable, Data extends Dat
   /** Declares the facts and tensors of a saved model, with their rules. */
   state(stored: Stored): void;
   train(session: Session, request: TrainRequest<Data, ValuesOf<O>>): Promise<Learnt>;
+  /** Metrics of a task that has no classes or numbers to predict. These are scored by evaluate.ts, from `predict`. */
+  readonly evaluate?: Model<Data>['evaluate'];
   /** Replaces `evaluate` for the test data after training. `false`: `train` evaluates the test data itself. */
   readonly test?: Model<Data>['evaluate'] | false;
   readonly cutBy?: CutBy<Data, ValuesOf<O>>;
@@ -202,6 +206,10 @@ function assembleModel(
   return { model: name, facts, tensors: isList(places) ? places : tensorsOf(state, facts, places) };
 }
 
+/** Wraps a model of samples in what all of them share. */
+const wrapSamples = (model: Model<Samples>) =>
+  withSharedMetrics(withLabelScaling(addShuffling(model)));
+
 export function defineModel<Kind extends Dataset['kind'], const O extends OptionTable>({
   options: table,
   train,
@@ -223,10 +231,10 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
   ...model
 }: Parts<Kind, O, DataOf<Kind>>): Defined<DataOf<Kind>, O> {
   const learn = wrapTrain(train, { state, perColumn, sampleWeights });
-  const anew = startsAnew && {
-    startsAnew: (given: ModelOptions) => startsAnew(valuesOf(table, given)),
-  };
+  const whyAnew = startsAnew && ((given: ModelOptions) => startsAnew(valuesOf(table, given)));
+  const anew = whyAnew && { startsAnew: whyAnew };
   const defined: Defined<DataOf<Kind>, O> = {
+    evaluate: noMetrics,
     ...model,
     ...(model.purpose === 'column' && { several: true }),
     table,
@@ -254,8 +262,7 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
       if (judge !== undefined || request.test !== undefined) await session.arrived?.(unscored);
       const { facts: more, metrics = {}, ...judged } = judge ? await judge() : (found as Judgement);
       const trained = { ...unscored, facts: { ...unscored.facts, ...more } };
-      const one = test ?? model.evaluate;
-      const score = each && one ? (each.scoreEach(one as never) as unknown as typeof one) : one;
+      const score = test ?? model.evaluate;
       const tested = score && request.test && (await score(session, trained, request.test));
       const report = { trained, metrics: { ...metrics, ...tested }, ...reportOf(run) };
       return { ...unlimited, ...found, ...judged, ...report };
@@ -265,5 +272,5 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
     ...(unused && { unused: (given, data) => typed(unused(valuesOf(table, given), data)) }),
     ...(takesPairs && { takesPairs: (given) => takesPairs(valuesOf(table, given)) }),
   };
-  return input === 'samples' ? withLabelScaling(addShuffling(defined) as never) : defined;
+  return input === 'samples' ? (wrapSamples(defined as never) as never) : defined;
 }

@@ -1,6 +1,7 @@
 // Evaluates a trained model on labelled rows. All classifiers and regressors share this report, which is computed from
 // their predictions alone.
 import { assert } from '../../base/assert.ts';
+import { toldByFirst } from '../../base/together.ts';
 import type { Corpus, Dataset, Ratings, Samples } from '../../data/dataset.ts';
 import { predictsDates } from '../../data/table/schema.ts';
 import { withTarget } from '../../data/targets.ts';
@@ -64,11 +65,16 @@ type Judge = {
   end(): { readonly report: Report; readonly isUnranked: boolean; draw(): Drawn } | undefined;
 };
 
+type JudgeOptions = {
+  readonly room?: number | undefined;
+  readonly unknownClasses?: readonly string[] | undefined;
+};
+
 /**
  * Evaluates predictions batch by batch. `truth`: the labels of all rows, as classes or as numbers. `room`: memory limit
- * in bytes for ranking the rows (AUC, average precision).
+ * in bytes for ranking the rows (AUC, average precision). `unknownClasses`: see `Samples`.
  */
-export function openJudge(truth: TrueLabels, room = Infinity): Judge {
+export function openJudge(truth: TrueLabels, { room, unknownClasses }: JudgeOptions = {}): Judge {
   let classes: ClassJudge | undefined;
   let numbers: NumberJudge | undefined;
   return {
@@ -78,7 +84,7 @@ export function openJudge(truth: TrueLabels, room = Infinity): Judge {
         numbers ??= openNumberJudge(found, truth);
         numbers.add(found, first);
       } else if (found.kind === 'classes' && truth.length > 0 && found.classes.length > 0) {
-        classes ??= openClassJudge(found, truth, room);
+        classes ??= openClassJudge({ ...found, unknownClasses }, truth, room);
         classes.add(found, first);
       }
     },
@@ -184,7 +190,39 @@ export type Judged<Data extends Dataset> = Pick<
 
 const unranked = 'too many rows to rank them in memory: AUC and average precision are left out';
 
-/** Computes the standard classification or regression metrics, and the model's own metrics where needed. */
+/** Compares the predictions for the rows of all hosts with their labels. All hosts must call this. */
+async function computeReport(
+  session: Session,
+  data: Samples | Corpus,
+  predict: (session: Session, part: Samples | Corpus) => Promise<Predictions>,
+  { room, onDrawn }: EvaluationHooks,
+): Promise<Report | undefined> {
+  const { host, world } = session;
+  const truth = readTrueLabels(host.arena, data);
+  let judge: Judge | undefined;
+  const open = (all: TrueLabels) =>
+    (judge = openJudge(all, { room, unknownClasses: data.unknownClasses }));
+  if (world.size > 1) {
+    const { gatherPredictions } = await import('./evaluate-hosts.ts');
+    await gatherPredictions(session, data, { truth, predict, open });
+  } else {
+    const { add } = open(truth);
+    const parts = data.kind === 'samples' ? partsOf(host, data) : [[0, data] as const];
+    for (const [first, part] of parts) add(await predict(session, part), first);
+  }
+  const { report } = await toldByFirst(world, () => {
+    const judgement = judge?.end();
+    if (judgement?.isUnranked === true) session.say?.(unranked);
+    if (judgement !== undefined) onDrawn?.(judgement.draw());
+    return Promise.resolve({ report: judgement?.report });
+  });
+  return report;
+}
+
+/**
+ * Computes the standard classification or regression metrics, and the model's own metrics where needed. All hosts must
+ * call this.
+ */
 export async function evaluateModel<Data extends Dataset>(
   session: Session,
   model: Judged<Data>,
@@ -205,24 +243,17 @@ export async function evaluateModel<Data extends Dataset>(
   if (model.purpose === 'patterns' || !hasReport(model, trained.facts, data)) {
     return { metrics: await model.evaluate(session, trained, data) };
   }
-  const truth = readTrueLabels(session.host.arena, data);
-  const judge = openJudge(truth, hooks.room);
-  const parts = data.kind === 'samples' ? partsOf(session.host, data) : [[0, data] as const];
-  for (const [first, part] of parts) {
-    const ask = { probabilities: true };
-    judge.add(await predictRows(session, model, trained, part as Data, ask), first);
-  }
-  const judgement = judge.end();
-  if (judgement?.isUnranked === true) session.say?.(unranked);
-  if (judgement !== undefined) hooks.onDrawn?.(judgement.draw());
-  const report = judgement?.report;
+  const predict = (on: Session, part: Dataset) =>
+    predictRows(on, model, trained, part as Data, { probabilities: true });
+  // Ratings have no report.
+  const report = await computeReport(session, data as Samples | Corpus, predict, hooks);
   const measured = report === undefined || data.kind === 'corpus';
   const own = measured ? await model.evaluate(session, trained, data) : {};
   return { metrics: { ...own, ...(report && metricsIn(report)) }, ...(report && { report }) };
 }
 
 /** Calls `evaluate` in turn for each of the model's targets that is present in `data`. */
-export async function onTargets<T>(
+async function onTargets<T>(
   trained: TrainedModel,
   data: Samples,
   evaluate: (name: string, own: TrainedModel, rows: Samples) => Promise<T>,

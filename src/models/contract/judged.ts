@@ -17,14 +17,16 @@ export const judgedBuffers = (rows: number, K: number, partitions: number) => [
 
 /**
  * Turns scores (`width` per row) into predictions, and adds to the sums for the metrics. `row`: index of the first row
- * in the buffers. For `base` and `factors` see the kernel.
+ * in the buffers. For `base`, `factors` and `votesMin` see the kernel.
  */
 export function judgeRows(
   { kernels, buffer }: Pick<PushContext<unknown, unknown>, 'kernels' | 'buffer'>,
   { row, count, directory }: Readonly<Record<'row' | 'count' | 'directory', number>>,
-  by: Readonly<Record<'K' | 'width' | 'link' | 'base' | 'factors' | 'scores' | 'sums', number>>,
+  by: Readonly<Record<'K' | 'width' | 'link' | 'base' | 'factors' | 'scores' | 'sums', number>> & {
+    readonly votesMin?: number;
+  },
 ): void {
-  const { K, width, link, base, factors, scores, sums } = by;
+  const { K, width, link, base, factors, scores, sums, votesMin = 0 } = by;
   if (K === 0) {
     const numbers = buffer('numbers') + row * 8;
     call({ kernels }, 'trees_numbers', {
@@ -45,6 +47,7 @@ export function judgeRows(
     K,
     width,
     link,
+    votesMin,
     scores,
     probabilities: buffer('probabilities') + row * K * 4,
     best: buffer('classes') + row * 4,

@@ -6,8 +6,7 @@ import { meansOf } from '../../judging/worth.ts';
 import type { Arena } from '../../memory/arena.ts';
 import { columnFacts } from './define.ts';
 import type { Learnt, Train } from './learnt.ts';
-import { onTargets } from './evaluate.ts';
-import type { Model, Tensor } from './model.ts';
+import type { Tensor } from './model.ts';
 import type { Metrics } from './options.ts';
 import { tensorsOf } from './stored.ts';
 import type { Stored } from './stored-rules.ts';
@@ -84,10 +83,4 @@ function holdingAll(
   const known = models[0]!.trained.facts['schema'] as typeof schema | undefined;
   const { features } = known ?? schema;
   return { facts: { ...facts, schema: { ...schema, features } }, tensors };
-}
-
-/** Wraps `score`, which evaluates one target, so that it returns the mean metrics over all targets. */
-export function scoreEach(score: Model<Samples>['evaluate']): Model<Samples>['evaluate'] {
-  return async (session, trained, data) =>
-    meansOf(await onTargets(trained, data, (_, own, rows) => score(session, own, rows)));
 }

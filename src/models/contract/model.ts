@@ -292,6 +292,8 @@ export type Model<Data extends Dataset> = {
   readonly noProbabilities?: string | ((facts: TrainedModel['facts']) => string | undefined);
   /** The reason why a saved model with these facts cannot predict, and advice; undefined: it can. */
   noPredictions?(facts: TrainedModel['facts']): string | undefined;
+  /** True if `train` cannot score test data on this many hosts. It warns of that itself. */
+  skipsTest?(data: Data, options: ModelOptions, hosts: number): boolean;
   /** Validates a saved model's facts and tensors. Used if its card has no checksum. */
   readonly rules?: (stored: Stored) => void;
   /** For models of ratings: true if the options ask for user–item counts as input. Undefined: the files decide. */

@@ -17,8 +17,6 @@ export type ClassPredictions = {
   readonly best: Int32Array;
   /** Rows × classes, row-major; absent if not requested. */
   readonly probabilities?: Float32Array;
-  /** Floor for probabilities when their logarithm is taken. For a forest it is half a vote. */
-  readonly least?: number;
   /** Scores that are not probabilities: the larger, the likelier. */
   readonly scores?: Float32Array;
   readonly beside?: readonly Beside[];
@@ -127,7 +125,6 @@ export function joinPredictions(
     classes: first.classes,
     ...(first.wanted !== undefined && { wanted: first.wanted }),
     best: joined(best, Int32Array),
-    ...(first.least !== undefined && { least: first.least }),
     ...cells('probabilities'),
     ...cells('scores'),
   };

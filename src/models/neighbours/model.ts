@@ -7,7 +7,8 @@
 // addition to the rows' votes, all classes share a fifth of a vote, so that none is impossible.
 //
 // Scales and k are chosen by leave-one-out predictions of training rows: by the log loss for classes, and the
-// squared error for numbers. The objective is the error of these predictions: the share of wrong classes, or the mean
+// squared error for numbers. With equal votes this choice counts half a vote for a class without any: one such row
+// would otherwise rule out every small k. The objective is the error of these predictions: the share of wrong classes, or the mean
 // squared error. A warm start appends the new rows to the model's rows.
 import { defineModel } from '../contract/define.ts';
 import type { Learnt } from '../contract/learnt.ts';
@@ -25,10 +26,8 @@ import type { Stored } from '../contract/stored-rules.ts';
 import { weightsOption } from '../contract/weighing.ts';
 import {
   bestOf,
-  find,
   findLike,
   judge,
-  metricsOf,
   neighboursBytes,
   place,
   suitsAlike,
@@ -170,19 +169,8 @@ export const neighbours = defineModel({
   axes: neighboursAxes,
   sampleWeights: { scale: 'counts' },
   train: keepRows,
-  async evaluate(session, trained, data) {
-    const { neighbours: k, classes } = trained.facts as NeighboursFacts;
-    const asked = { data, choices: [k] };
-    const [metrics = {}] = metricsOf(
-      session,
-      await find(session, trained, asked),
-      asked,
-      classes.length,
-    );
-    return metrics;
-  },
   async predict(session, trained, data): Promise<Predictions> {
-    const { neighbours: k, classes, votes: kind } = trained.facts as NeighboursFacts;
+    const { classes, votes: kind } = trained.facts as NeighboursFacts;
     const { run, beside } = await findLike(session, trained, data);
     if (classes.length === 0) {
       const at = bufferOf(run, 'numbers') / 8;
@@ -190,10 +178,6 @@ export const neighbours = defineModel({
       const numbers = kind === 'nearer' ? Float32Array.from(values) : values;
       return { kind: 'numbers', values: numbers, beside };
     }
-    return {
-      ...judgedClasses(session, run, data.rows, classes),
-      ...(kind !== 'nearer' && { least: 0.5 / k }),
-      beside,
-    };
+    return { ...judgedClasses(session, run, data.rows, classes), beside };
   },
 });

@@ -159,7 +159,7 @@ export const neighboursFind = defineProgram<FindOptions, PartitionWork, FindStat
           });
         const link = linkCode[isNearer && K > 0 ? 'softmax' : 'votes'];
         const by = { K, width: K, link, base: 0, factors: 0, scores, sums: sums + i * sumsBytes };
-        judgeRows(ctx, { row: first, count, directory }, by);
+        judgeRows(ctx, { row: first, count, directory }, { ...by, votesMin: 0.5 });
       });
     });
   },

@@ -84,7 +84,7 @@ type Asked = {
   readonly kept?: number;
 };
 
-export function find(
+function find(
   session: Session,
   { facts, tensors }: TrainedModel,
   asked: Asked,
@@ -115,12 +115,7 @@ export function find(
 }
 
 /** Metrics for each choice of k. */
-export function metricsOf(
-  session: Session,
-  run: RunResult,
-  { choices }: Asked,
-  K: number,
-): Metrics[] {
+function metricsOf(session: Session, run: RunResult, { choices }: Asked, K: number): Metrics[] {
   const cells = cellsOf(session, run, 'sums');
   return choices.map((_, i): Metrics => {
     const sum = (cell: number) => {

@@ -116,7 +116,7 @@ export async function predictTrees(
   trained: TrainedModel,
   data: Samples,
 ): Promise<Predictions> {
-  const { classes, link, trees, loss, exposure, interval } = trained.facts as TreesFacts;
+  const { classes, loss, exposure, interval } = trained.facts as TreesFacts;
   const exposures =
     exposure === undefined ? undefined : exposuresOf(session.host.arena, data, exposure);
   const more = exposures && { exposures };
@@ -127,6 +127,5 @@ export async function predictTrees(
     const ends = interval && (await intervalsOf(session, trained, { data, values }));
     return { kind: 'numbers', values, ...(loss && { loss }), ...more, ...(ends && { ends }) };
   }
-  const told = judgedClasses(session, run, data.rows, classes);
-  return link === 'votes' ? { ...told, least: 0.5 / trees } : told;
+  return judgedClasses(session, run, data.rows, classes);
 }

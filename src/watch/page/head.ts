@@ -114,10 +114,9 @@ export function openHead(): Head {
       const what = begin
         ? `${fileName(begin.model)} on ${begin.data.map(fileName).join(', ')}`
         : '';
-      const [facts = ''] = run.notes('facts').at(-1)?.text.split('\n') ?? [];
       const word = h('b', { class: verdict.state }, stateNames[verdict.state]);
       const own = name === undefined ? [] : [h('b', {}, name)];
-      fill(state, ...own, word, ` ${what}`, h('span', {}, facts.replace(/^.*?: /, '')));
+      fill(state, ...own, word, ` ${what}`, h('span', {}, run.trainingSize ?? ''));
       const sentences = [verdict.result, verdict.progress, verdict.hindrance].filter(
         (one) => one !== undefined,
       );

@@ -61,7 +61,7 @@ export function metricsOf(steps: readonly Step[]): readonly string[] {
 }
 
 export const isBetterHigh = (name: string) =>
-  /likelihood|accuracy|precision|recall|auc|score|reward|^r2$/i.test(name);
+  /likelihood|accuracy|precision|recall|auc|ndcg|score|reward|^r2$/i.test(name);
 
 export const isBetterLow = (name: string) =>
   !isBetterHigh(name) &&

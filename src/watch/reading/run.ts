@@ -2,6 +2,7 @@
 import type { HostStatus, ScheduleEvent } from '../../program/events.ts';
 import type { BeginLine, EndLine, EventLine, LogLine } from '../log-line.ts';
 import { Accounts } from './accounts.ts';
+import { sampleClock, type ClockSample } from './lag.ts';
 import { numbersOf, type Step } from './progress.ts';
 import { Thinned } from './thinned.ts';
 
@@ -12,10 +13,11 @@ const notesMax = 200;
 /** Half-life of the `now` accounts, which describe the recent past of a live run. */
 const nowMs = 10_000;
 
+/** The note about a data set that was read: `rows.csv: 2,000 rows × 4 columns`. */
+const dataSize = /^.*?: ([\d,]+ (?:rows?|ratings|pairs|documents)\b.*)/;
+
 /** The values of a host's status that are drawn against time. */
-type Moment = {
-  readonly at: number;
-  readonly clock: number;
+type Moment = ClockSample & {
   readonly memoryBytes: number;
   readonly bytesSent: number;
 };
@@ -40,10 +42,9 @@ export type Note = {
 
 type Phase = Omit<ScheduleEvent, 'kind'> & { readonly at: number };
 
-const momentOf = (at: number, { workers, memoryBytes, links }: HostStatus): Moment => ({
-  at,
+const momentOf = (sample: ClockSample, { memoryBytes, links }: HostStatus): Moment => ({
+  ...sample,
   memoryBytes,
-  clock: Math.min(...workers.map(({ clock }) => clock)),
   bytesSent: links.reduce((sum, link) => sum + link.bytesSent, 0),
 });
 
@@ -62,8 +63,11 @@ export class Run {
   end: EndLine | undefined;
   /** `all`: accounts since the start. `now`: accounts of the recent past. */
   accounts = { all: new Accounts(false), now: new Accounts(false, nowMs) };
+  /** Size of the training set in words. It is read first, before any test or validation data. */
+  trainingSize: string | undefined;
   /** Number of restarts after a host was lost; time and reason of the last one. */
   restarts = { count: 0, at: 0, text: '' };
+  #isScheduled = false;
   readonly #hosts = new Map<number, HostTrack>();
   readonly #steps = new Thinned<Step>(pointsMax);
   readonly #phases = new Thinned<Phase>(pointsMax);
@@ -125,8 +129,12 @@ export class Run {
       case 'status':
         // A host's time before its first status is not counted: it went into starting and reading.
         if (host.status) for (const one of Object.values(this.accounts)) one.add(host.status, line);
+        if (rank === 0) this.#isScheduled = line.scheduler !== undefined;
+        if (line.workers.length > 0) {
+          const sample = sampleClock(line, host.status, this.#isScheduled);
+          host.moments.add(momentOf({ at, ...sample }, line));
+        }
         host.status = line;
-        if (line.workers.length > 0) host.moments.add(momentOf(at, line));
         return;
       case 'fault':
         return this.#note({ at, rank, kind: 'fault', text: line.fault.message });
@@ -140,6 +148,7 @@ export class Run {
       case 'warning':
         return this.#note({ at, rank, kind: 'warning', text: line.text });
       case 'facts':
+        if (speaks) this.trainingSize ??= dataSize.exec(line.text)?.[1];
         return speaks ? this.#note({ at, rank, kind: 'facts', text: line.text }) : undefined;
     }
   }

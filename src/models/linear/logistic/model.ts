@@ -14,7 +14,7 @@ import { explainClass } from '../shared/explain.ts';
 import { estimating } from '../shared/estimates.ts';
 import { standardizing } from '../shared/standardize.ts';
 import { unusedIfJoint, refuseWeights, solveIndependent } from '../shared/independent.ts';
-import { placeSoftmax, placeWeights, predictWith } from '../mlr/predict.ts';
+import { placeSoftmax, placeWeights, predictWith, evaluateAt } from '../mlr/predict.ts';
 import type { Session, TrainRequest } from '../../contract/model.ts';
 import { lossesNeed, solveLosses, type Solved } from './solve.ts';
 import { canSpread, fewLanes } from './solver/layout.ts';
@@ -24,7 +24,6 @@ import { columnFacts, defineModel } from '../../contract/define.ts';
 import type { Learnt } from '../../contract/learnt.ts';
 import { logisticOptions } from './options.ts';
 import { logisticState } from '../stored.ts';
-import { evaluateLogistic } from './predict.ts';
 import { lockStepOnly } from '../../contract/unused.ts';
 import { weightOf, weightsInMemory } from '../../contract/weighing.ts';
 
@@ -105,7 +104,7 @@ async function trainByPhases(session: Session, request: Request): Promise<Learnt
     { ...tensors, width: 1 },
     { ...columnFacts(data), ...facts },
   );
-  const { accuracy = NaN } = await evaluateLogistic(session, data, softmax);
+  const { wrong } = await evaluateAt(session, data, softmax);
   return {
     run: solved.run,
     facts,
@@ -119,7 +118,7 @@ async function trainByPhases(session: Session, request: Request): Promise<Learnt
     ...(values.length > 1 && { path: { values, chosen: values.length - 1 } }),
     metrics: {
       ...(penalty.lambda === undefined && { lambda: values.at(-1)?.lambda ?? NaN }),
-      trainAccuracy: accuracy,
+      trainAccuracy: 1 - wrong / data.rows,
       nonzeros,
       ...metrics,
     },
@@ -195,6 +194,4 @@ export const logistic = defineModel({
   explain: explainClass,
   predict: (session, trained, data, options) =>
     predictWith(session, data, { ...placeSoftmax(session, trained), ...options }),
-  evaluate: (session, trained, data) =>
-    evaluateLogistic(session, data, placeSoftmax(session, trained)),
 });

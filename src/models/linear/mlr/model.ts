@@ -39,7 +39,7 @@ import { requireClasses, warnOfNumbers } from '../../contract/labels.ts';
 import { defineModel } from '../../contract/define.ts';
 import type { Learnt } from '../../contract/learnt.ts';
 import { mlrOptions } from './options.ts';
-import { metricsOf, predictWith, evaluateAt, placeSoftmax, type Softmax } from './predict.ts';
+import { predictWith, evaluateAt, placeSoftmax, type Softmax } from './predict.ts';
 import { mlrState } from '../stored.ts';
 import { weightOf, weightsInMemory } from '../../contract/weighing.ts';
 import { haveOdds, halvesOf, oddsOf } from './odds.ts';
@@ -331,6 +331,4 @@ export const mlr = defineModel({
   explain: explainClass,
   predict: (session, trained, data, options) =>
     predictWith(session, data, { ...placeSoftmax(session, trained), ...options }),
-  evaluate: async (session, trained, data) =>
-    metricsOf(await evaluateAt(session, data, placeSoftmax(session, trained)), data.rows),
 });

@@ -2,7 +2,6 @@
 // rows, in a separate run.
 import { together } from '../../../base/together.ts';
 import type { Samples } from '../../../data/dataset.ts';
-import type { Metrics } from '../../contract/options.ts';
 import type { RunResult } from '../../../supervisor/host.ts';
 import { tensorAt } from '../../contract/begin.ts';
 import type { Session, TrainedModel } from '../../contract/model.ts';
@@ -58,7 +57,7 @@ export const placeSoftmax = (session: Session, trained: TrainedModel): Softmax =
   placeWeights(session, placesOf(trained), trained.facts as ClassFacts);
 
 /** Evaluates the rows of this host: a run of this host alone. */
-export async function evaluateHere(
+async function evaluateHere(
   session: Session,
   data: Samples,
   options: MlrEvaluateOptions,
@@ -69,7 +68,7 @@ export async function evaluateHere(
 }
 
 /** Adds up the results of all hosts. */
-export function totalOf(shares: readonly Totals[]): Totals {
+function totalOf(shares: readonly Totals[]): Totals {
   const total = (of: (share: Totals) => number) =>
     shares.reduce((sum, share) => sum + of(share), 0);
   return {
@@ -89,12 +88,6 @@ export async function evaluateAt(
     const { sums } = await evaluateHere(session, data, { ...softmax, probabilities: false });
     return totalOf(await talk.exchange(sums));
   });
-}
-
-/** Accuracy, and the mean loss of the rows whose label the model knows. */
-export function metricsOf(totals: Totals, rows: number): Metrics {
-  const accuracy = 1 - totals.wrong / rows;
-  return { accuracy, ...(totals.known > 0 && { logLoss: totals.loss / totals.known }) };
 }
 
 /** Predicts each row's class and, on request, its probabilities. */

@@ -1,12 +1,9 @@
 // Shared by all linear regression models: x·w + b, its errors, and the saved model.
 import { together } from '../../../base/together.ts';
 import type { Samples } from '../../../data/dataset.ts';
-import { lossNames, type NumberLoss } from '../../../judging/losses.ts';
-import { judgeNumbers } from '../../../judging/numbers.ts';
-import { metricsIn } from '../../../judging/report.ts';
+import type { NumberLoss } from '../../../judging/losses.ts';
 import { tensorAt, type FirstWeights } from '../../contract/begin.ts';
 import type { Learnt, Train } from '../../contract/learnt.ts';
-import { truthOf } from '../../contract/evaluate.ts';
 import type { Session, TrainedModel } from '../../contract/model.ts';
 import type { Metrics } from '../../contract/options.ts';
 import type { NumberPredictions } from '../../contract/predictions.ts';
@@ -68,29 +65,6 @@ export async function numbersHere(
     loss,
     ...(exposures && { exposures }),
     ...endsOf(facts, values),
-  };
-}
-
-/** RMSE and mean loss of a model with its own loss, whose predictions may differ from its scores. */
-async function evaluateNumbers(
-  session: Session,
-  trained: TrainedModel,
-  data: Samples,
-): Promise<Metrics> {
-  const shares = await together(session.world, 'numbers', async (talk) => {
-    const found = await numbersHere(session, trained, data);
-    const report = judgeNumbers(truthOf(session.host.arena, data), found.values, found);
-    return talk.exchange(report && { rows: report.rows, metrics: metricsIn(report) });
-  });
-  const known = shares.flatMap((share) => share ?? []);
-  const rows = known.reduce((sum, share) => sum + share.rows, 0);
-  const mean = (of: (metrics: Metrics) => number) =>
-    known.reduce((sum, share) => sum + share.rows * of(share.metrics), 0) / rows;
-  const { loss } = trained.facts as Scoring;
-  const name = loss && lossNames[loss.kind];
-  return {
-    rmse: Math.sqrt(mean(({ rmse = NaN }) => rmse ** 2)),
-    ...(name && { [name]: mean((metrics) => metrics[name] ?? NaN) }),
   };
 }
 
@@ -166,10 +140,6 @@ export const linearNumbers = {
   ...({ input: 'samples', labels: 'number', state: lassoState } as const),
   axes: linearAxes,
   predict: numbersHere,
-  evaluate: (session: Session, trained: TrainedModel, data: Samples): Promise<Metrics> =>
-    'loss' in trained.facts
-      ? evaluateNumbers(session, trained, data)
-      : evaluateLine(session, lineOf(trained), data),
   explain(
     session: Session,
     trained: TrainedModel,

@@ -27,7 +27,7 @@ import { uncalibrated } from './calibrated.ts';
 import { svmOptions } from './options.ts';
 import { kernelTolerance, trainKernel } from './kernel/machine.ts';
 import type { Places } from '../mlr/predict.ts';
-import { accuracyAt, evaluateSvm, explainSvm, predictSvm } from './predict.ts';
+import { accuracyAt, explainSvm, predictSvm } from './predict.ts';
 import { defaultPasses, defaultTolerance, marginNeeds, solveMargin } from './solve.ts';
 import { lockStepOnly } from '../../contract/unused.ts';
 import { weightOf, weightsInMemory } from '../../contract/weighing.ts';
@@ -167,5 +167,4 @@ export const svm = defineModel({
   explain: explainSvm,
   noProbabilities: uncalibrated,
   predict: predictSvm,
-  evaluate: evaluateSvm,
 });

@@ -1,20 +1,15 @@
-// Predicts and evaluates samples with a support vector machine: the class with the largest score wins. A calibrated
+// Predicts samples with a support vector machine: the class with the largest score wins. A calibrated
 // machine also gives probabilities (calibrate.ts).
 import type { Samples } from '../../../data/dataset.ts';
 import { tensorAt } from '../../contract/begin.ts';
 import type { Session, TrainedModel } from '../../contract/model.ts';
-import type { Metrics } from '../../contract/options.ts';
 import { assert } from '../../../base/assert.ts';
-import { metricsIn } from '../../../judging/report.ts';
-import { reportOf, truthOf } from '../../contract/evaluate.ts';
 import { joinPredictions, type ClassPredictions } from '../../contract/predictions.ts';
 import { isKernel, onLikeness } from './kernel/machine.ts';
 import type { Explainer } from '../../explain/explanation.ts';
-import { evaluateLogistic } from '../logistic/predict.ts';
 import { explainLines } from '../shared/explain.ts';
 import { linesOfClasses } from '../shared/lines.ts';
 import {
-  metricsOf,
   predictWith,
   evaluateAt,
   placeSoftmax,
@@ -105,26 +100,4 @@ export async function predictSvm(
   const calibrated = { ...calibratedOf(session, trained), probabilities };
   const { probabilities: shares } = await predictWith(session, data, calibrated);
   return { ...labels, ...(shares && { probabilities: shares }) };
-}
-
-/** Returns the accuracy, the AUC if there are two classes, and the log loss if the machine is calibrated. */
-export async function evaluateSvm(
-  session: Session,
-  trained: TrainedModel,
-  data: Samples,
-): Promise<Metrics> {
-  if (isKernel(trained)) {
-    const found = await predictKernel(session, trained, data, { probabilities: true });
-    const report = reportOf(found, truthOf(session.host.arena, data));
-    return report === undefined ? {} : metricsIn(report);
-  }
-  const facts = factsOf(trained);
-  const metricsAt = async (softmax: Softmax) =>
-    placesOf(trained).width === 1
-      ? evaluateLogistic(session, data, softmax)
-      : metricsOf(await evaluateAt(session, data, softmax), data.rows);
-  const { logLoss: _, ...metrics } = await metricsAt(placeSoftmax(session, trained));
-  if (!facts.calibrated) return metrics;
-  const { logLoss } = await metricsAt(calibratedOf(session, trained));
-  return { ...metrics, ...(logLoss !== undefined && { logLoss }) };
 }

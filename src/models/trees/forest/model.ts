@@ -262,7 +262,6 @@ export const randomForest = defineModel({
   async explain(...asked) {
     return (await import('../explain/explain.ts')).explainTrees(...asked);
   },
-  evaluate: (session, trained, data) => evaluateTrees(session, trained, { data }),
 });
 
 /** @throws ERR_CONFIG for options that need a single target */

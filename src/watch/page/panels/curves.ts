@@ -1,4 +1,5 @@
 // Panels with a chart over time: lag and memory of hosts, and the priorities of a dynamic schedule.
+import { computeLags } from '../../reading/lag.ts';
 import type { HostTrack, Run } from '../../reading/run.ts';
 import { smoothed } from '../../reading/smooth.ts';
 import { suspectOf } from '../../reading/suspect.ts';
@@ -32,35 +33,15 @@ function toldBy({ hosts }: Run): readonly HostTrack[] {
   return told.length < 2 ? [] : told;
 }
 
-type Point = Curve['points'][number];
-
-/** Each host's lag behind the fastest host, at the times of its own status reports. */
-function lagsOf(hosts: readonly HostTrack[]): readonly (readonly Point[])[] {
-  const all = hosts.map(({ moments }) => moments.items);
-  const places = hosts.map(() => 0);
-  return all.map((moments) => {
-    places.fill(0);
-    return moments.map(({ at, clock }): Point => {
-      const fastest = all.reduce((most, others, i) => {
-        while ((others[places[i]! + 1]?.at ?? Infinity) <= at) places[i]! += 1;
-        const other = others[places[i]!];
-        return other !== undefined && other.at <= at ? Math.max(most, other.clock) : most;
-      }, clock);
-      return [at, fastest - clock];
-    });
-  });
-}
-
 export const lagPanel = () =>
   curvesPanel('Lag', 'Clocks behind the fastest host', (run) => {
-    const told = toldBy(run);
     const slow = suspectOf(run.accounts.all)?.party;
-    const lags = lagsOf(told);
-    if (lags.every((points) => points.every(([, lag]) => lag === 0))) return undefined;
+    const lags = computeLags(toldBy(run));
+    if (lags.every(({ points }) => points.every(([, lag]) => lag === 0))) return undefined;
     return {
-      curves: told.map(({ rank }, i): Curve => {
+      curves: lags.map(({ rank, points }): Curve => {
         const ink = rank === slow ? 'warm' : 'accent';
-        return { name: `host ${rank}`, ink, points: smoothed(lags[i]!) ?? lags[i]! };
+        return { name: `host ${rank}`, ink, points: smoothed(points) ?? points };
       }),
       scales: { fromZero: true, y: (lag) => String(Number(lag.toFixed(2))) },
       note: 'Clocks behind the fastest host.',
