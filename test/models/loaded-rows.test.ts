@@ -8,7 +8,7 @@ import type { Arena } from '../../src/memory/arena.ts';
 import type { Model } from '../../src/models/contract/model.ts';
 import type { ModelOptions } from '../../src/models/contract/options.ts';
 import { withScaledRows } from '../../src/models/linear/shared/scaled-rows.ts';
-import { columnOf } from '../../src/models/subset.ts';
+import { columnOf } from '../../src/data/rows/columns.ts';
 import { withHost } from '../helpers/hosts.ts';
 import { placeSamples, requestOf, sessionOf } from '../helpers/models.ts';
 import { models } from '../helpers/registry.ts';

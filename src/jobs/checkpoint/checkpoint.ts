@@ -187,7 +187,7 @@ type About = Omit<StateCard, 'identity'>;
 const begunWith = ([state]: Begun['states']) => ({
   hosts: state?.kept.hosts,
   hasAllColumns: state !== undefined && state.occurring !== true,
-  isUncentred: state !== undefined && state.centred !== true,
+  hasRawColumns: state !== undefined && state.centred !== true,
   hasRawLabels: state !== undefined && state.labelScaling !== true,
 });
 
@@ -354,7 +354,7 @@ export async function openCheckpoint(
   const partitions = partitionsFor(world, least);
   const isSaved = warnLate(job, everyMs, hooks);
   const occurring = !begunWith(states).hasAllColumns;
-  const centred = !begunWith(states).isUncentred;
+  const centred = !begunWith(states).hasRawColumns;
   const labelScaling = !begunWith(states).hasRawLabels;
   return {
     keeping: openRuns(begun, files, {

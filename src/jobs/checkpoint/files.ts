@@ -31,7 +31,7 @@ export type StateCard = {
   readonly partitions: number;
   /** True if columns that occur in no row were left out. States of earlier versions include them. */
   readonly occurring?: boolean | undefined;
-  /** True if linear models centred the columns that are far from 0. States of earlier versions did not. */
+  /** True if linear models centred far columns, and dml preconditioned them. States of earlier versions did not. */
   readonly centred?: boolean | undefined;
   /** True if the labels have their offset and scale. States of earlier versions have them as given. */
   readonly labelScaling?: boolean | undefined;

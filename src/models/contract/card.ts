@@ -6,7 +6,7 @@ import { SystemError } from '../../base/errors.ts';
 import { listOffsets } from '../../data/offsets/saved.ts';
 
 /** Facts of the preprocessing that a reader of format 3 would ignore, and then predict wrongly. */
-const FORMAT_4_FACTS: readonly string[] = ['labelOffset', 'columnOffsets'];
+const FORMAT_4_FACTS: readonly string[] = ['labelOffset', 'columnOffsets', 'whitensAll'];
 
 type Facts = ModelCard['facts'];
 

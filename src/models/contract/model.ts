@@ -75,8 +75,8 @@ export type Keeping = {
   readonly next?: { readonly program: string; readonly parts: readonly string[] } | undefined;
   /** True if the state also has the columns that occur in no row of the data. */
   readonly hasAllColumns?: boolean | undefined;
-  /** True if the state is of a linear solver that saw columns far from 0 as they are. */
-  readonly isUncentred?: boolean | undefined;
+  /** True if the state is of a solver that neither centred nor preconditioned its columns. */
+  readonly hasRawColumns?: boolean | undefined;
   /** True if the state is of a version without label scaling: it goes on without an offset, and with its defaults. */
   readonly hasRawLabels?: boolean | undefined;
   /** Called when a run of the job begins. `resume`: state from which it continues. */

@@ -14,7 +14,8 @@ import type { Session, TrainedModel, TrainRequest } from '../../contract/model.t
 import { bufferBytes } from '../../contract/needs.ts';
 import { choice, flag, integer, leastFall, number, type ValuesOf } from '../../contract/options.ts';
 import { partSums } from '../../../data/rows/parts.ts';
-import { bufferOf, endedBy, entriesOf, limitsOf } from '../../contract/run.ts';
+import { bufferOf, entriesOf, limitsOf } from '../../contract/run.ts';
+import { judgeConvergence } from '../factorize/convergence.ts';
 import type { FactorizeOptions } from '../factorize/layout.ts';
 import { codingBy, encodeRows, factorize, relativeError } from '../factorize/codes.ts';
 import { factorizeRows } from '../factorize/program.ts';
@@ -88,12 +89,13 @@ async function trainRows(session: Session, request: Request): Promise<Learnt> {
   const facts = { atoms, lambda, nonNegative, transform, nonzeros };
   const first = from === undefined ? 0 : tensorAt(from, 'dictionary');
   const own = { coder: 'lasso', batchSize, first, fresh: from === undefined } as const;
-  const { done, objective, passes, fall, left, squares } = await factorize(session, data, {
+  const result = await factorize(session, data, {
     seed,
     partitions,
     stepNs: entriesOf(data) * atoms,
     options: { ...optionsFor(facts), ...own, ...limits, leastGain: 0 },
   });
+  const { done, objective, passes, left, squares } = result;
   return {
     run: done,
     facts,
@@ -101,7 +103,7 @@ async function trainRows(session: Session, request: Request): Promise<Learnt> {
     objective,
     passes,
     metrics: metricsOf([objective, left, squares], data.weights?.total ?? data.rows),
-    ...endedBy(fall, limits),
+    ...(await judgeConvergence(session, data, { ...result, ...limits, isDivergence: false })),
   };
 }
 

@@ -8,7 +8,7 @@ import { soloWorld } from '../../../base/world.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import { checkShape, tensorAt } from '../../contract/begin.ts';
 import { defineModel } from '../../contract/define.ts';
-import type { Session, TrainedModel } from '../../contract/model.ts';
+import type { Session, TrainedModel, TrainRequest } from '../../contract/model.ts';
 import {
   alikeFlag,
   integer,
@@ -20,13 +20,14 @@ import {
 import { bufferOf, cellsOf, endedBy, limitsOf, run, runHere } from '../../contract/run.ts';
 import { truthOf } from '../../contract/evaluate.ts';
 import { denseRows } from '../../explain/sample.ts';
-import { scalesOf } from '../../moments.ts';
+import { columnScales, spreadOf } from '../../moments.ts';
 import { nearestAccuracy } from '../../neighbours/search.ts';
 import { pickSampleRows } from '../../row-sample.ts';
 import { takeSamples } from '../../subset.ts';
 import { project } from '../project.ts';
 import { atMostColumns, subspaceProgram } from '../pca/subspace.ts';
 import { drawPairs, readPairs } from './pairs.ts';
+import { findPreconditioner, scaleColumns } from './precondition.ts';
 import { dmlProgram } from './program.ts';
 import { unauditedLockStep } from '../../contract/unused.ts';
 
@@ -87,6 +88,34 @@ async function begin(
     await run(session, subspaceProgram, { data, partitions, options: own }),
     'vectors',
   );
+}
+
+/** Addresses of the column scales, the principal components, the initial L, and the preconditioner if there is one. */
+async function prepareStart(
+  session: Session,
+  { data, options, from }: TrainRequest<Samples, { readonly standardize: boolean }>,
+  shape: Readonly<Record<'rank' | 'partitions', number>>,
+) {
+  const { arena, threads } = session.host;
+  const { standardize } = options;
+  const place = (values: Float64Array) => {
+    const at = arena.allocate(values.length * 4);
+    arena.f32.set(values, at / 4);
+    return at;
+  };
+  // Every host has all rows, and finds the same result.
+  const { deviations, ...spread } = await spreadOf({ ...session, world: soloWorld(threads) }, data);
+  const scales = from ? tensorAt(from, 'scales') : place(columnScales(data, { deviations, standardize }));
+  const means = place(spread.means);
+  const axes = await begin(session, data, { ...shape, scales, means });
+  const start = { scales, axes, first: from === undefined ? axes : tensorAt(from, 'matrix') };
+  const scaled = deviations.map((deviation, j) => deviation * arena.f32[scales / 4 + j]!);
+  const factors = standardize || session.keeping?.hasRawColumns === true ? undefined : findPreconditioner(data, scaled);
+  if (factors === undefined) return start;
+  const preconditioner = place(factors);
+  if (from !== undefined) return { ...start, preconditioner };
+  const components = await begin(session, data, { ...shape, scales: preconditioner, means });
+  return { ...start, preconditioner, first: scaleColumns(arena, components, shape.rank, factors) };
 }
 
 /** Maps the rows by L. It runs locally, because every host has all rows. */
@@ -204,12 +233,9 @@ export const dml = defineModel({
             near: await readPairs(session, similar, data.rows),
             far: await readPairs(session, dissimilar!, data.rows),
           };
-    // Every host has all rows, and finds the same result.
-    const alone = { ...session, world: soloWorld(session.host.threads) };
-    const [scales, means] = await scalesOf(alone, data, given.standardize, from);
-    const axes = await begin(session, data, { rank, scales, means, partitions });
-    const first = from === undefined ? axes : tensorAt(from, 'matrix');
-    const own = { rank, lambda, margin, ...pairs, scales, axes, first, sized: from !== undefined };
+    const start = await prepareStart(session, request, { rank, partitions });
+    const { scales, axes } = start;
+    const own = { rank, lambda, margin, ...pairs, ...start, sized: from !== undefined };
     const learn = (options: typeof own, passes: number) =>
       run(session, dmlProgram, {
         data,

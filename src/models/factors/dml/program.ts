@@ -28,6 +28,8 @@ export type DmlOptions = {
   readonly first: number;
   /** True if the initial L already has the right scale, as in a warm start. */
   readonly sized: boolean;
+  /** Address of p, d f32, if the solver's variables are L / p, column by column. */
+  readonly preconditioner?: number;
   readonly passes: number;
   readonly tolerance: number;
 };
@@ -49,8 +51,8 @@ export const dmlProgram = mapRows({
     ...factorBytes(data, width),
     origin: (d + 4) * 4,
     by: d * 8,
-    ones: d * 8,
-    unit: d * 4,
+    factors: d * 8,
+    inverses: d * 4,
     vectors: vectorBytes(d * width),
     matrix: rank * d * 4,
     results: 24,
@@ -109,8 +111,9 @@ export const dmlProgram = mapRows({
 
     const { value, pass, fall } = yield* walkPasses<DmlOptions, Call, void, State>(ctx, {
       *begin() {
-        if (options.sized) map.take(options.first);
-        else map.fit();
+        if (options.first !== options.axes) map.take(options.first);
+        if (!options.sized && options.first !== options.axes) yield* map.place();
+        if (!options.sized) map.fit();
         return { value: yield* map.evaluate(), pass: 1, fall: 1, next: 0, steps: [] };
       },
       *pass(state) {
@@ -134,8 +137,8 @@ export const dmlProgram = mapRows({
       },
       keeps: () => ({ vectors: vectorBytes(d * width) }),
     });
-    const [V, ones] = [ctx.buffer('V'), ctx.buffer('ones')];
-    kernels.basis_floats(d, width, ones, width * 8, point, V);
+    const [V, factors] = [ctx.buffer('V'), ctx.buffer('factors')];
+    kernels.basis_floats(d, width, factors, width * 8, point, V);
     kernels.factor_rows(rank, d, width, V, ctx.buffer('matrix'));
     arena.f64.set([value, pass, fall], ctx.buffer('results') / 8);
     ctx.share('matrix', 0, rank * d * 4);
@@ -150,17 +153,20 @@ type Maps = Readonly<Record<'place' | 'turn', (ctx: never, rows: never) => void>
 function openMap(ctx: Ctx, rows: AllRows<Maps>, { d, n, rank, width, data }: Shape) {
   const { arena, kernels, options } = ctx;
   const { f32, f64 } = arena;
-  const { lambda, margin, scales } = options;
+  const { lambda, margin, scales, preconditioner } = options;
   const [near, far] = [ctx.buffer('near'), ctx.buffer('far')];
   const [nearCount, farCount] = [options.near.count, options.far.count];
   const [V, panels, origin] = [ctx.buffer('V'), ctx.buffer('panels'), ctx.buffer('origin')];
   const [Z, U] = [ctx.buffer('z'), ctx.buffer('u')];
-  const [by, ones, unit] = [ctx.buffer('by'), ctx.buffer('ones'), ctx.buffer('unit')];
+  const [by, factors, inverses] = [ctx.buffer('by'), ctx.buffer('factors'), ctx.buffer('inverses')];
   f32.fill(0, origin / 4, origin / 4 + d + 4);
   ctx.share('origin', 0, (d + 4) * 4);
-  f64.fill(1, ones / 8, ones / 8 + d);
-  f32.fill(1, unit / 4, unit / 4 + d);
-  for (let j = 0; j < d; j++) f64[by / 8 + j] = f32[scales / 4 + j]!;
+  for (let j = 0; j < d; j++) {
+    const p = preconditioner === undefined ? 1 : f32[preconditioner / 4 + j]!;
+    f64[factors / 8 + j] = p;
+    f32[inverses / 4 + j] = 1 / p;
+    f64[by / 8 + j] = p * f32[scales / 4 + j]!;
+  }
   const vectors = openVectors(ctx, ctx.buffer('vectors'), d * width);
   const { point, gradient, add } = vectors;
 
@@ -188,7 +194,7 @@ function openMap(ctx: Ctx, rows: AllRows<Maps>, { d, n, rank, width, data }: Sha
     },
     /** Sets L to a map of rank × d f32. */
     take(L: number): void {
-      kernels.factor_columns(rank, d, unit, L, width, V);
+      kernels.factor_columns(rank, d, inverses, L, width, V);
       for (let i = 0; i < d * width; i++) f64[point / 8 + i] = f32[V / 4 + i]!;
     },
     /** Pairs the first row of each list with its nearest candidate. */

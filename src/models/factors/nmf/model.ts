@@ -24,7 +24,8 @@ import {
   type ValuesOf,
 } from '../../contract/options.ts';
 import { partSums } from '../../../data/rows/parts.ts';
-import { bufferOf, cellsOf, endedBy, entriesOf, limitsOf, run } from '../../contract/run.ts';
+import { bufferOf, cellsOf, entriesOf, limitsOf, run } from '../../contract/run.ts';
+import { judgeConvergence } from '../factorize/convergence.ts';
 import { subspaceBytes, subspaceProgram } from '../pca/subspace.ts';
 import type { FactorizeOptions } from '../factorize/layout.ts';
 import { codingBy, encodeRows, factorize, relativeError } from '../factorize/codes.ts';
@@ -150,16 +151,14 @@ async function trainRows(session: Session, request: Request): Promise<Learnt> {
   const isUsual = request.tolerance === undefined && loss === 'frobenius';
   const leastGain = isUsual ? defaultGain : 0;
   const own = { rank, loss, solver, first, fresh, batchSize: 0, ...limits, leastGain };
-  const { done, objective, passes, fall, left, squares, weights, converged } = await factorize(
-    session,
-    data,
-    {
-      seed,
-      partitions,
-      stepNs: entriesOf(data) * rank,
-      options: { ...kind, ...own, ...penaltyOf(given) },
-    },
-  );
+  const result = await factorize(session, data, {
+    seed,
+    partitions,
+    stepNs: entriesOf(data) * rank,
+    options: { ...kind, ...own, ...penaltyOf(given) },
+  });
+  const { done, objective, passes, left, squares, weights } = result;
+  const isDivergence = loss === 'kullback-leibler';
   const parts = bufferOf(done, 'parts');
   const shares = partShares(session.host.arena, { parts, weights, columns: data.columns });
   return {
@@ -170,8 +169,7 @@ async function trainRows(session: Session, request: Request): Promise<Learnt> {
     passes,
     metrics: errorOf(loss, left, squares),
     topics: partsDone(session.host.arena, { ...data, shares, parts }),
-    ...endedBy(fall, limits),
-    converged,
+    ...(await judgeConvergence(session, data, { ...result, ...limits, isDivergence })),
   };
 }
 

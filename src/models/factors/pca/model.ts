@@ -25,7 +25,7 @@ import { columnScales, momentBytes, momentsOf, spreadOf, tellOfScales } from '..
 import { project } from '../project.ts';
 import type { SubspaceOptions } from './subspace.ts';
 import { atMostColumns, subspaceBytes, subspaceProgram } from './subspace.ts';
-import { whitening, type WhitenFacts } from './whiten.ts';
+import { whitenFacts, whitening, type WhitenFacts } from './whiten.ts';
 import { unauditedLockStep } from '../../contract/unused.ts';
 import { weightsInMemory, weightsOption } from '../../contract/weighing.ts';
 
@@ -67,10 +67,17 @@ async function placeColumns(session: Session, { data, from, options: { standardi
   const scales = from
     ? Float64Array.from(viewFloats(arena, findTensor(from, 'scales')!))
     : columnScales(data, { deviations, standardize });
-  const total = deviations.reduce((sum, x, j) => sum + (x * scales[j]!) ** 2, 0);
+  const columnVariances = deviations.map((x, j) => (x * scales[j]!) ** 2);
+  const total = columnVariances.reduce((sum, x) => sum + x, 0);
+  const magnitudes = arena.allocate(data.columns * 8);
+  arena.f64.set(
+    means.map((mean, j) => scales[j]! * Math.sqrt(mean ** 2 + deviations[j]! ** 2)),
+    magnitudes / 8,
+  );
   // Dense numbers are centred before they are multiplied. Bytes and sparse rows are not, so that zeros stay 0.
   const origin = data.storage === 'f32' ? means : new Float64Array(data.columns);
-  return { total, scales: place(scales), means: place(means), origin: place(origin) };
+  const places = { magnitudes, scales: place(scales), means: place(means), origin: place(origin) };
+  return { total, columnVariances, places };
 }
 
 type Facts = WhitenFacts & { readonly components: number; readonly features: number };
@@ -130,6 +137,28 @@ async function findShare(
   }
 }
 
+/** Eigenvalues are exact up to about this share. */
+const varianceError = 1e-6;
+
+/**
+ * The variance that the components leave. A small difference of the totals would be lost in the rounding of the largest
+ * variance, so it is added up by column.
+ */
+function residualVariance(
+  columnVariances: Float64Array,
+  vectors: Float32Array,
+  variances: readonly number[],
+): number {
+  const d = columnVariances.length;
+  return columnVariances.reduce((sum, all, j) => {
+    const left = variances.reduce(
+      (rest, variance, t) => rest - variance * vectors[t * d + j]! ** 2,
+      all,
+    );
+    return left > varianceError * all ? sum + left : sum;
+  }, 0);
+}
+
 async function train(session: Session, request: Request): Promise<Learnt> {
   const { data, options: given, seed, from } = request;
   const { partitions, ...limits } = limitsOf(session, request, usualLimits);
@@ -137,7 +166,7 @@ async function train(session: Session, request: Request): Promise<Learnt> {
   const isShare = wanted !== undefined && wanted < 1;
   const asked = isShare ? 0 : atMostColumns(data, { option: 'components', wanted, usual });
   if (from !== undefined) checkShape(from, 'components', asked);
-  const { total, ...places } = await placeColumns(session, request);
+  const { total, columnVariances, places } = await placeColumns(session, request);
   const first = from === undefined ? 0 : tensorAt(from, 'components');
   const search = { first, ...limits, seed, partitions, ...places };
   const rest = (data.rows - 1) / data.rows;
@@ -147,16 +176,24 @@ async function train(session: Session, request: Request): Promise<Learnt> {
   const components = variances.length;
   const kept = rest * variances.reduce((sum, x) => sum + x, 0);
   const shares = variances.map((variance) => (total > 0 ? (rest * variance) / total : 0));
+  const vectors = session.host.arena.f32.subarray(bufferOf(done, 'vectors') / 4);
+  const isPrecise = total - kept > 1000 * varianceError * total;
   return {
     run: done,
-    facts: { components, variances, shares, ...(given.whiten && { whiten: true }) },
+    facts: { components, variances, shares, ...(given.whiten && whitenFacts(variances)) },
     tensors: {
       components: bufferOf(done, 'vectors'),
       means: places.means,
       scales: places.scales,
     },
     metrics: { explained: total > 0 ? Math.min(1, kept / total) : 1 },
-    objective: Math.max(0, total - kept),
+    objective: isPrecise
+      ? total - kept
+      : residualVariance(
+          columnVariances,
+          vectors,
+          variances.map((x) => rest * x),
+        ),
     passes: count,
     ...endedBy(gap, limits),
   };

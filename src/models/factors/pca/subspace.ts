@@ -6,6 +6,10 @@
 // Rayleigh-Ritz method finds the best vectors v; their residuals, C v − θ v, are the next block. This is a block
 // Lanczos method, which restarts with its best vectors when the basis is full (Wu and Simon 2000). Sparse rows and
 // bytes keep their zeros: m is subtracted from the products instead.
+//
+// Products are f32, and those of a random direction are off by a share of the largest θ. That hides much smaller ones,
+// as when columns have other units. The search then restarts with new products of its best vectors, which hardly touch
+// the large directions.
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import { align } from '../../../memory/address.ts';
@@ -22,6 +26,7 @@ import {
   type Factor,
 } from '../products.ts';
 import { openTall, tallBytes, type Eigen, type Tall } from '../tall.ts';
+import { solveGraded } from './graded.ts';
 
 export type SubspaceOptions = {
   readonly components: number;
@@ -35,6 +40,8 @@ export type SubspaceOptions = {
   readonly tolerance: number;
   /** Missing numbers (NaN) of dense rows count as 0. */
   readonly gaps?: boolean;
+  /** Address of d f64, the root mean square of each scaled column. Without it small eigenvalues stay inexact. */
+  readonly magnitudes?: number;
 };
 
 /** Oversampling: extra directions, which make the last wanted ones converge sooner. */
@@ -55,6 +62,8 @@ type State = {
   m: number;
   projected: Float64Array;
   count: number;
+  /** True after the first restart. */
+  isRefining?: boolean;
 };
 
 /**
@@ -202,6 +211,123 @@ function shrink(
 
 /** Rounding error of f32 in an eigenvector, as a share of the largest eigenvalue. */
 const rounding = 2e-6;
+/** A smaller error, as a share of the vector's own eigenvalue, is put down to rounding whatever the tolerance. */
+const errorMin = 1e-4;
+/** The least error of a product, as a share of the largest eigenvalue: a smaller residual is luck. */
+const productError = 2 ** -24;
+/** A direction has no variance if it varies by less than this share of its columns' values, or of the first direction. */
+const constantShare = { values: 1e-6, first: 1e-13 } as const;
+
+/** The best vectors after a pass. The block has their residuals. */
+type Step = {
+  readonly eigen: Eigen;
+  readonly lengths: readonly number[];
+  /** Error of each vector as a share of its eigenvalue; 0 where the basis cannot improve it. */
+  readonly errors: readonly number[];
+  /** Only new products can lower the errors. */
+  readonly needsRestart: boolean;
+};
+
+function measure(own: Basis, { m, projected }: State): Step {
+  const { k, W } = own.shape;
+  const { tolerance, magnitudes } = own.ctx.options;
+  const eigen = own.tall.eigen(m, (i, j) => projected[i * m + j]!);
+  const { values } = eigen;
+  const lengths = residuals(own, m, eigen, Math.min(W, m));
+  const largest = Math.abs(values[0]!);
+  const noise = rounding * largest;
+  const errors = lengths.map((length, t) =>
+    length > noise ? length / Math.max(noise, values[t]!) : 0,
+  );
+  const step = { eigen, lengths, errors, needsRestart: false };
+  if (magnitudes === undefined || errors.some((error, t) => t < k && error > tolerance))
+    return step;
+  // Residuals within the noise of the largest eigenvalue say nothing about a much smaller one.
+  const bounds = lengths.map((length, t) => {
+    const error = Math.max(length, productError * largest);
+    return error > 0 ? error / Math.max(error, values[t]!) : 0;
+  });
+  const isUnresolved = bounds.some((bound, t) => t < k && bound > Math.max(tolerance, errorMin));
+  return isUnresolved ? { ...step, errors: bounds, needsRestart: true } : step;
+}
+
+/** The eigenvalues, with 0 for those of the first `count` that are no more than the rounding of the rows. */
+function dropRounding(own: Basis, m: number, { values, vectors }: Eigen, count: number): number[] {
+  const { ctx, shape, tall, basis, block } = own;
+  const { at, rowBytes } = block;
+  tall.turn(basis, m, vectors, block, count);
+  ctx.kernels.basis_scale(
+    shape.d,
+    align(count, 2),
+    ctx.options.magnitudes!,
+    rowBytes,
+    at,
+    rowBytes,
+    at,
+  );
+  const squares = tall.cross(block, count, block, count);
+  const floorOf = (t: number) =>
+    constantShare.values ** 2 * squares(t, t) + constantShare.first ** 2 * values[0]!;
+  return values.map((value, t) => (t < count && value <= floorOf(t) ? 0 : value));
+}
+
+/**
+ * Like `measure`, after a restart. The product of a direction is then exact up to a share of its own variance, so the
+ * error of a vector depends on the directions that it is made of.
+ */
+function measureRefined(own: Basis, { m, projected }: State): Step {
+  const { ctx, shape, tall, basis, block } = own;
+  const count = Math.min(shape.W, m);
+  const graded = solveGraded(tall, m, projected);
+  const values = dropRounding(own, m, graded, count);
+  residuals(own, m, graded, count);
+  // An exact residual is orthogonal to the basis. The rest is rounding in the directions of large variance.
+  const shared = tall.cross(basis, m, block, count);
+  tall.turn(basis, m, (i, t) => -shared(i, t), block, count, true);
+  const gram = tall.cross(block, count, block, count);
+  const lengths = Array.from({ length: count }, (_, t) => Math.sqrt(gram(t, t)));
+  const noiseOf = (t: number) => {
+    let deviation = 0;
+    for (let i = 0; i < m; i++) {
+      deviation += Math.abs(graded.vectors(i, t)) * Math.sqrt(Math.abs(projected[i * m + i]!));
+    }
+    return rounding * deviation ** 2;
+  };
+  const relative = (error: number, t: number) =>
+    values[t]! > 0 && error > errorMin * values[t]! ? Math.min(1, error / values[t]!) : 0;
+  const noises = lengths.map((_, t) => relative(noiseOf(t), t));
+  return {
+    eigen: { values, vectors: graded.vectors },
+    lengths,
+    errors: lengths.map((length, t) => Math.max(relative(length, t), noises[t]!)),
+    needsRestart:
+      m + shape.W > shape.M ||
+      noises.some((noise, t) => t < shape.k && noise > ctx.options.tolerance),
+  };
+}
+
+/** Makes the next block of the residuals. Returns the best vectors, in the basis as it is then. */
+function expand(own: Basis, state: State, { eigen, lengths, errors }: Step): Eigen {
+  const { ctx, shape, tall, block } = own;
+  // The block starts with the residuals of the top k vectors that have not converged. Others fill its width.
+  const open = errors.flatMap((error, t) => (error > 0 ? [t] : []));
+  const wanted = open.filter((t) => t < shape.k && errors[t]! > ctx.options.tolerance);
+  const next = [...wanted, ...open.filter((t) => !wanted.includes(t))];
+  next.length = Math.min(next.length, widthFor(wanted.length));
+  const U = (i: number, t: number) => (i === next[t] && lengths[i]! > 0 ? 1 / lengths[i]! : 0);
+  tall.turn(block, lengths.length, U, block, widthFor(next.length));
+  const isFull = state.m + widthFor(next.length) > shape.M;
+  const best = isFull ? shrink(own, state, eigen, lengths.length) : eigen;
+  state.count = straighten(own, state.m, next.length);
+  return best;
+}
+
+/** Empties the basis, and makes the best vectors the next block: their products are computed anew. */
+function restart({ shape, tall, basis, block }: Basis, state: State, { vectors }: Eigen): void {
+  const count = Math.min(shape.W, state.m);
+  tall.turn(basis, state.m, (i, t) => (t < count ? vectors(i, t) : 0), block, widthFor(count));
+  Object.assign(state, { m: 0, projected: new Float64Array(0), count, isRefining: true });
+}
 
 export const subspaceProgram = mapRows({
   name: 'subspace',
@@ -253,29 +379,18 @@ export const subspaceProgram = mapRows({
         const width = publishBlock(own, state);
         joinBlock(own, state, yield* rows.map('apply', (d + 1) * width, { width }));
         state.pass += 1;
-        const { m, projected } = state;
-        found = tall.eigen(m, (i, j) => projected[i * m + j]!);
-        const { values } = found;
-        const all = Math.min(W, m);
-        const lengths = residuals(own, m, found, all);
-        const noise = rounding * Math.abs(values[0]!);
-        const open = lengths.flatMap((length, t) => (length > noise ? [t] : []));
-        const shareOf = (t: number) =>
-          lengths[t]! > noise ? lengths[t]! / Math.max(noise, values[t]!) : 0;
-        const gap = Math.max(0, ...Array.from({ length: k }, (_, t) => shareOf(t)));
-        state.gap = gap;
-        const explained = values.slice(0, k).reduce((a, b) => a + b, 0);
-        ctx.report({ pass: state.pass, gap, explained });
-        if (!(gap > options.tolerance) || state.pass >= options.passes || ctx.ending) return true;
-        // The next block starts with the residuals of the top k vectors that have not converged. Others fill its width.
-        const wanted = open.filter((t) => t < k && shareOf(t) > options.tolerance);
-        const next = [...wanted, ...open.filter((t) => !wanted.includes(t))];
-        next.length = Math.min(next.length, widthFor(wanted.length));
-        const U = (i: number, t: number) => (i === next[t] ? 1 / lengths[i]! : 0);
-        tall.turn(block, all, U, block, widthFor(next.length));
-        if (m + widthFor(next.length) > M) found = shrink(own, state, found, all);
-        state.count = straighten(own, state.m, next.length);
-        return state.count === 0;
+        const step = state.isRefining === true ? measureRefined(own, state) : measure(own, state);
+        found = step.eigen;
+        state.gap = Math.max(0, ...step.errors.slice(0, k));
+        const explained = found.values.slice(0, k).reduce((a, b) => a + b, 0);
+        ctx.report({ pass: state.pass, gap: state.gap, explained });
+        const isDone = !(state.gap > options.tolerance);
+        if (isDone || state.pass >= options.passes || ctx.ending) return true;
+        if (!step.needsRestart) found = expand(own, state, step);
+        if (!step.needsRestart && state.count > 0) return false;
+        if (options.magnitudes === undefined) return true;
+        restart(own, state, found);
+        return false;
       },
       keeps: () => ({ basis: d * M * 8, images: d * M * 8, block: d * W * 8 }),
     });

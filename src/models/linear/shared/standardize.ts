@@ -70,7 +70,7 @@ async function fitScaling(
   // Bytes become floats, which take four times the memory.
   const isAffordable = options.standardize || data.storage !== 'u8' || isSmall(data);
   const centres =
-    options.intercept && isAffordable && session.keeping?.isUncentred !== true
+    options.intercept && isAffordable && session.keeping?.hasRawColumns !== true
       ? await findFarColumns(session, data, { distance, constants: from !== undefined })
       : new Map<number, number>();
   if (options.standardize) return { ...(await fitFactors(session, request)), centres };

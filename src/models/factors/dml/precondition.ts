@@ -1,0 +1,41 @@
+// Columns in very different units make the steps of L-BFGS so short that it seems to have converged. The solver then
+// works on standardized columns. That changes the variables and the start, but not the objective.
+import type { Samples } from '../../../data/dataset.ts';
+import type { Arena } from '../../../memory/arena.ts';
+import { areOfOneUnit, isOfOneScale, measuredColumns } from '../../moments.ts';
+
+/** Ratio of the largest to the smallest standard deviation from which the columns are standardized. */
+const ratioMax = 100;
+
+/** Factors that standardize the columns; undefined if the solver needs none. */
+export function findPreconditioner(
+  data: Samples,
+  deviations: Float64Array,
+): Float64Array | undefined {
+  if (data.storage === 'u8' || isOfOneScale(data) || areOfOneUnit(data, deviations))
+    return undefined;
+  const measured = measuredColumns(data);
+  const varying = measured.filter((j) => deviations[j]! > 0);
+  // Categories count as columns of deviation 1.
+  const sorted = Float64Array.from(varying, (j) => deviations[j]!).sort();
+  const others = measured.length < deviations.length ? [1] : [];
+  const ends = [...sorted.subarray(0, 1), ...sorted.subarray(-1), ...others];
+  if (!(Math.max(...ends) > ratioMax * Math.min(...ends))) return undefined;
+  const factors = new Float64Array(deviations.length).fill(1);
+  for (const j of varying) factors[j] = Math.fround(1 / deviations[j]!);
+  return factors;
+}
+
+/** A copy of a matrix of `rows` × d f32, with each column times its factor. */
+export function scaleColumns(
+  arena: Arena,
+  matrix: number,
+  rows: number,
+  factors: Float64Array,
+): number {
+  const d = factors.length;
+  const at = arena.allocate(rows * d * 4 + 16);
+  for (let i = 0; i < rows * d; i++)
+    arena.f32[at / 4 + i] = arena.f32[matrix / 4 + i]! * factors[i % d]!;
+  return at;
+}

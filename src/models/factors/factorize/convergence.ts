@@ -1,0 +1,45 @@
+// Decides whether a factorization that has stopped has converged. A pass computes the objective as a difference of f32
+// sums, which is off by a share of the largest column. If that hides the smaller columns, a pass seems to gain nothing
+// long before they are fitted.
+import type { Samples } from '../../../data/dataset.ts';
+import type { Learnt } from '../../contract/learnt.ts';
+import type { Session } from '../../contract/model.ts';
+import { momentsOf } from '../../moments.ts';
+import type { factorize } from './codes.ts';
+
+/** Rounding error of the objective, as a share of the sums that it is computed from. */
+const rounding = 1e-7;
+/** Errors below this share of the objective, or of a column, do not matter. */
+const negligible = 1e-3;
+
+type Result = Pick<
+  Awaited<ReturnType<typeof factorize>>,
+  'objective' | 'left' | 'squares' | 'fall' | 'converged'
+>;
+
+export async function judgeConvergence(
+  session: Session,
+  data: Samples,
+  result: Result & { readonly tolerance: number; readonly isDivergence: boolean },
+): Promise<Pick<Learnt, 'converged' | 'gap' | 'tolerance' | 'stalled'>> {
+  const { objective, left, squares, fall, converged, tolerance, isDivergence } = result;
+  const reported = { converged, gap: fall, tolerance };
+  // The divergence grows with Σ x, the squared loss with Σ x².
+  const sizeOf = (sum: number) => (isDivergence ? Math.sqrt(sum * data.rows) : sum / 2);
+  const noise = rounding * sizeOf(squares);
+  if (!converged || !(Math.min(noise, left) > Math.max(negligible, tolerance) * objective))
+    return reported;
+  const moments = await momentsOf(session, data);
+  let [min, max] = [Infinity, 0];
+  for (let j = 0; j < data.columns; j++) {
+    const column = moments.squares(j);
+    if (column > 0) [min, max] = [Math.min(min, column), Math.max(max, column)];
+  }
+  // With columns of one scale, or a fit of even the smallest, the objective is that small because the fit is exact.
+  if (min > negligible * max || left <= negligible * sizeOf(min)) return reported;
+  const ratio = Number(Math.sqrt(max / min).toPrecision(1));
+  if (session.world.rank === 0) session.warn(
+    `one column is ${ratio} times as large as another, whose fit is lost in rounding: bring all to one scale in the data`,
+  );
+  return { converged: false, gap: Math.min(1, noise / objective), tolerance, stalled: 'rounding' };
+}
