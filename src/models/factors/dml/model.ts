@@ -105,12 +105,17 @@ async function prepareStart(
   };
   // Every host has all rows, and finds the same result.
   const { deviations, ...spread } = await spreadOf({ ...session, world: soloWorld(threads) }, data);
-  const scales = from ? tensorAt(from, 'scales') : place(columnScales(data, { deviations, standardize }));
+  const scales = from
+    ? tensorAt(from, 'scales')
+    : place(columnScales(data, { deviations, standardize }));
   const means = place(spread.means);
   const axes = await begin(session, data, { ...shape, scales, means });
   const start = { scales, axes, first: from === undefined ? axes : tensorAt(from, 'matrix') };
   const scaled = deviations.map((deviation, j) => deviation * arena.f32[scales / 4 + j]!);
-  const factors = standardize || session.keeping?.hasRawColumns === true ? undefined : findPreconditioner(data, scaled);
+  const factors =
+    standardize || session.keeping?.hasRawColumns === true
+      ? undefined
+      : findPreconditioner(data, scaled);
   if (factors === undefined) return start;
   const preconditioner = place(factors);
   if (from !== undefined) return { ...start, preconditioner };

@@ -38,8 +38,9 @@ export async function judgeConvergence(
   // With columns of one scale, or a fit of even the smallest, the objective is that small because the fit is exact.
   if (min > negligible * max || left <= negligible * sizeOf(min)) return reported;
   const ratio = Number(Math.sqrt(max / min).toPrecision(1));
-  if (session.world.rank === 0) session.warn(
-    `one column is ${ratio} times as large as another, whose fit is lost in rounding: bring all to one scale in the data`,
-  );
+  if (session.world.rank === 0)
+    session.warn(
+      `one column is ${ratio} times as large as another, whose fit is lost in rounding: bring all to one scale in the data`,
+    );
   return { converged: false, gap: Math.min(1, noise / objective), tolerance, stalled: 'rounding' };
 }

@@ -22,6 +22,12 @@ const noParent = 2_147_483_647;
 /** Rounds to the fewest digits that identify any f32. */
 const short = (x: number) => Number(Math.fround(x).toPrecision(9));
 
+/** The largest f32 up to x. Rounding a threshold up would move the rows that have that value. */
+function roundDown(x: number): number {
+  const nearest = Math.fround(x);
+  return nearest > x ? neighbour(nearest, -1) : nearest;
+}
+
 /**
  * The categories that go left. XGBoost needs at least one category: an empty set gets a category that does not occur.
  */
@@ -68,7 +74,7 @@ function writeTree(
     const value = tree.value(node);
     if (isLeaf(node)) return short(share * value);
     // An infinite threshold sends only missing values right. It is written as the largest f32.
-    const threshold = Math.fround(value + (offsets.get(tree.column(node)) ?? 0));
+    const threshold = roundDown(value + (offsets.get(tree.column(node)) ?? 0));
     return threshold < f32Max ? Math.min(short(neighbour(threshold, 1)), f32Max) : f32Max;
   };
   let from = 0;
