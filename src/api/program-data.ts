@@ -15,6 +15,7 @@ import type { AnyLabel } from './labels.ts';
 import type { Numbers } from './matrix.ts';
 import { idsOf, placeRatings, triplesOf, type Ratable } from './ratings.ts';
 import type { LoadedSamples } from '../data/load/sample-options.ts';
+import { extendRatings } from '../data/load/extend-ids.ts';
 import { extractPreprocessing } from '../data/preprocessing.ts';
 
 /** A file, or rows as objects, rows of numbers, ratings, or texts. */
@@ -30,8 +31,11 @@ export type Given = {
   readonly compared?: boolean;
 };
 
-/** `known`: the model that predicts the data; absent in training. */
-type Asked = Given & { readonly known?: { fitted: Fitted; trained: TrainedModel } };
+/** `known`: the model that predicts the data; absent in training. `from`: the model of a warm start. */
+type Asked = Given & {
+  readonly known?: { fitted: Fitted; trained: TrainedModel };
+  readonly from?: TrainedModel | undefined;
+};
 
 type Placed = {
   readonly data: Dataset;
@@ -46,7 +50,7 @@ type Destination = {
   readonly model: Pick<Model<never>, 'input' | 'labels' | 'readsFiles' | 'needsOrigin'>;
 };
 
-function readFile({ session, model }: Destination, path: string, { target, known }: Asked) {
+function readFile({ session, model }: Destination, path: string, { target, known, from }: Asked) {
   const { host, signal } = session;
   if (target !== undefined && typeof target !== 'string') {
     throw configError('target must be the name of a column of the file', typeof target);
@@ -64,7 +68,7 @@ function readFile({ session, model }: Destination, path: string, { target, known
       const reading = { ...common, hooks, pool };
       if (known !== undefined)
         return readAs(model.input, reading, { paths, trained: known.trained });
-      return (await readBoth(model.input, { reading, data: paths, test: [] })).data;
+      return (await readBoth(model.input, { reading, data: paths, test: [], from })).data;
     };
     return withLoaders(host, read, paths);
   });
@@ -73,27 +77,38 @@ function readFile({ session, model }: Destination, path: string, { target, known
 async function placeTable(
   { session, model }: Destination,
   X: Numbers | readonly Row[],
-  { target: y, known, compared }: Asked,
+  { target: y, known, compared, from }: Asked,
 ): Promise<Placed> {
   const like = known && extractPreprocessing('samples', known.fitted);
   const { labels = 'class', needsOrigin } = model;
-  const placed = await placeGiven(session, { X, y }, { labels, like, compared, needsOrigin });
+  const batch = from && {
+    like: extractPreprocessing('samples', from),
+    extend: true,
+    compared: true,
+  };
+  const placed = await placeGiven(
+    session,
+    { X, y },
+    { labels, like, compared, needsOrigin, ...batch },
+  );
   const { data, read, classes } = placed;
   const isClass = like === undefined && labels === 'class' && y !== undefined;
   return { data, read, ...(isClass && { labels: classes }) };
 }
 
-function placePairs({ session }: Destination, given: Ratable, { known }: Asked): Placed {
+function placePairs({ session }: Destination, given: Ratable, { known, from }: Asked): Placed {
   const triples = triplesOf(given);
   const sides = known
     ? sidesOf(known.fitted)
     : { users: idsOf(triples.users, 'users'), items: idsOf(triples.items, 'items') };
-  return { data: placeRatings(session.host.arena, triples, sides) };
+  const { arena } = session.host;
+  const data = placeRatings(arena, triples, sides);
+  return { data: from ? extendRatings(arena, data, extractPreprocessing('ratings', from)) : data };
 }
 
 /** Copies data in the form that the program needs. @throws ERR_CONFIG, ERR_DATA */
 export async function placeData(place: Destination, asked: Asked): Promise<Placed> {
-  const { data, known } = asked;
+  const { data, known, from } = asked;
   const { session, model } = place;
   if (model.readsFiles === true) {
     if (typeof data === 'string') return { data: unreadFiles([data]) };
@@ -103,7 +118,8 @@ export async function placeData(place: Destination, asked: Asked): Promise<Place
   if (model.input === 'ratings') return placePairs(place, data as Ratable, asked);
   if (model.input === 'corpus') {
     const like = known && { like: extractPreprocessing('corpus', known.fitted) };
-    const options = { signal: session.signal, ...like };
+    const batch = from && { like: extractPreprocessing('corpus', from), extend: true };
+    const options = { signal: session.signal, ...like, ...batch };
     return { data: await placeTexts(session.host, data as readonly string[], options) };
   }
   if (known === undefined && asked.target === undefined && model.labels !== 'none') {

@@ -172,9 +172,10 @@ export async function run(program: ProgramOrModule, asked: RunOptions): Promise<
   const { model } = runnable;
   const given = { options: fit, data: { data, target } };
   return onProgram('fit', runnable, given, async (session, own) => {
-    const placed = await placeData({ session, model }, own);
     const { host } = session;
-    const request = { ...requestFrom(host, fit), data: placed.data as never, options };
+    const common = requestFrom(host, fit);
+    const placed = await placeData({ session, model }, { ...own, from: common.from });
+    const request = { ...common, data: placed.data as never, options };
     const outcome = await model.train(session, request);
     const fitted = takeOut(host, outcome, { fit, options, read: placed.read });
     const { labels } = placed;

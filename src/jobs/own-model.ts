@@ -3,6 +3,7 @@
 import { basename } from 'node:path';
 import type { Dataset, Samples } from '../data/dataset.ts';
 import { partitionsFor } from '../base/world.ts';
+import { checkPlaces } from '../models/contract/extend-model.ts';
 import { beginningWith } from '../models/contract/first-rows.ts';
 import { factsOf, idTensors } from '../models/contract/facts.ts';
 import { auditMetrics, type Model, type Session } from '../models/contract/model.ts';
@@ -32,9 +33,10 @@ export type Opened = Own & {
 function goingOn(
   { host }: Session,
   program: AnyProgram,
-  from: TrainedModel | undefined,
+  { from, data }: TrainRequest<Dataset>,
 ): AnyProgram {
   if (from === undefined) return program;
+  checkPlaces(from, data);
   const tables = Object.entries(tablesOf(host.arena, from.tensors));
   const first = tables.map(([name, rows]) => [name, (row: number) => rows[row] ?? []] as const);
   return beginningWith(program, Object.fromEntries(first));
@@ -59,7 +61,7 @@ async function runOwn(
   { request, options }: { readonly request: TrainRequest<Dataset>; readonly options: ModelOptions },
 ): Promise<Trained & { readonly run: RunResult }> {
   const { program, origin } = own;
-  const { policy, seed, audit, tolerance, from } = request;
+  const { policy, seed, audit, tolerance } = request;
   const { passes = declaredBy(program).passes } = request;
   const kept = await keepingOf(session, program);
   const partitions = request.partitions ?? partitionsFor(session.world);
@@ -70,7 +72,7 @@ async function runOwn(
   const run = await tellCause(request.options, () =>
     runWithRests(
       session,
-      goingOn(session, program, from),
+      goingOn(session, program, request),
       {
         program: origin.source,
         userKernels: origin.userKernels,

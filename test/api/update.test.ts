@@ -173,11 +173,28 @@ test('mf keeps absent users and items, and its mean; new ones are learnt', async
     const absent = ratings(id, [0, 20], [0, 5]);
     assert.equal(await model.predict(absent), await warmStart.predict(absent), solver);
     const { rmse = NaN } = await model.score(ratings(id, [0, 40], [0, 20]));
+    const { rmse: onBatch = NaN } = await model.score(ratings(id, [20, 40], [5, 20]));
+    near(model.summary.metrics['trainRmse']!, onBatch, 1e-6, 'reported RMSE');
     assert.ok(rmse < 0.15, `${solver}: ${rmse}`);
     const exclude = times(5, (i) => id(15 + i));
     const best = async (one: typeof model) =>
       (await one.recommend(id(3), { exclude })).map(({ item }) => item);
     assert.equal(await best(model), await best(warmStart), solver);
+  }
+});
+
+test('sparse coding: atoms keep absent categories, and a length of at most 1', async () => {
+  const rows = (some: readonly string[]) =>
+    flats(40, some).map(({ region, age }) => ({ region, age: age / 9 }));
+  const estimator = new P.SparseCoding({ ...one, atoms: 2, lambda: 0.1, passes: 5 });
+  const warmStart = await estimator.fit(rows(['north', 'south', 'west']));
+  const atoms = tensor(
+    await estimator.clone({ warmStart }).fit(rows(['south', 'west'])),
+    'dictionary',
+  );
+  for (const at of [0, 4]) {
+    assert.is(atoms[at], tensor(warmStart, 'dictionary')[at]);
+    assert.ok(Math.hypot(...atoms.subarray(at, at + 4)) <= 1 + 1e-6);
   }
 });
 

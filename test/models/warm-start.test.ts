@@ -1,6 +1,6 @@
 // Trainings that go on from a model that was cut off: with every solver they reach the result of one long run.
 // test/models/contract.test.ts has the properties of all models.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -83,6 +83,52 @@ test('warm start: users and items are known by their ids; new ones begin as ever
   const cold = await trainOn('mf', { ...job, data: more, passes: 1 });
   const warm = await trainOn('mf', { ...job, data: more, passes: 1, warmStart });
   assert.ok(warm.objective < cold.objective, `${warm.objective}, without it ${cold.objective}`);
+});
+
+const factsIn = (model: string) =>
+  (
+    JSON.parse(readFileSync(join(model, 'model.json'), 'utf8')) as {
+      facts: Record<string, unknown>;
+    }
+  ).facts;
+
+test('warm start: a weighted batch of one month, with its columns in another order, extends the columns', async () => {
+  const [warmStart, out] = [join(folder, 'year'), join(folder, 'march')];
+  const cells = (i: number, cities: readonly string[], month: number) => {
+    return [
+      cities[i % 2],
+      `2023-0${month}-1${i % 9}`,
+      1 + (i % 3),
+      (100 * (i % 2) + prng.uniform()).toFixed(2),
+    ];
+  };
+  const year = put('year.csv', 100, (i) =>
+    i === 0 ? 'city,day,w,price' : cells(i, ['Oslo', 'Rome'], 1 + (i % 9)).join(),
+  );
+  const march = put('march.csv', 30, (i) =>
+    i === 0 ? 'price,w,day,city' : cells(i, ['Bern', 'Rome'], 3).reverse().join(),
+  );
+  await trainOn('lasso', { data: year, options: { weights: 'w' }, out: warmStart });
+  await trainOn('lasso', { data: march, options: { weights: 'w' }, warmStart, out });
+  const names = factsIn(warmStart)['columnNames'] as string[];
+  assert.equal(factsIn(out)['columnNames'], names.toSpliced(2, 0, 'city=Bern'));
+});
+
+test('warm start: medlda appends new words and classes, and still knows the absent ones', async () => {
+  const warmStart = join(folder, 'subjects');
+  const texts = (name: string, subjects: readonly string[]) =>
+    put(name, 41, (i) => {
+      const subject = subjects[i % subjects.length]!;
+      const words = Array.from({ length: 15 }, () => subject + 'abcdef'[prng.below(6)]!);
+      return i === 0 ? 'label,text' : `${subject},${words.join(' ')}`;
+    });
+  const job = { options: { topics: 6, alpha: 0.1 }, passes: 30, out: warmStart };
+  const first = texts('subjects.csv', ['money', 'river']);
+  await trainOn('medlda', { ...job, data: first });
+  await trainOn('medlda', { ...job, data: texts('later.csv', ['chess', 'river']), warmStart });
+  const { classes, vocabulary } = factsIn(warmStart) as Record<string, string[]>;
+  assert.equal(classes, ['money', 'river', 'chess']);
+  assert.equal([vocabulary![0], vocabulary![12], vocabulary!.length], ['moneya', 'chessa', 18]);
 });
 
 async function refused(model: string, job: Parameters<typeof trainOn>[1]): Promise<string> {

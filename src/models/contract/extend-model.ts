@@ -1,10 +1,10 @@
 // Extends the saved model of a warm start to the columns and classes of the batch, whose preprocessing extends the
 // model's own (data/table/extend-schema.ts). New columns get neutral parameters, so the predictions stay the same.
-import type { Samples } from '../../data/dataset.ts';
+import type { Dataset, Samples } from '../../data/dataset.ts';
 import { mapColumns, type Schema } from '../../data/table/schema.ts';
 import type { Arena } from '../../memory/arena.ts';
 import { splitShape, viewFloats, type Axes } from './axes.ts';
-import { refuseWarmStart } from './begin.ts';
+import { knownIds, refuseWarmStart } from './begin.ts';
 import type { Tensor, TrainedModel } from './model.ts';
 
 /** Kernels read whole vectors, so tensors are followed by zeros. */
@@ -58,6 +58,26 @@ function checkGrowth({ model, facts }: TrainedModel, data: Samples, axes: Axes):
   if (data.columns > features && axes.fixedColumns === true) {
     const rule = `this model of ${model} cannot get more columns than its ${features}`;
     refuseWarmStart(`${rule}, and the data has ${data.columns}`, remedy);
+  }
+}
+
+/**
+ * For a user's program, which does not declare the axes of its tables. Their rows can only stay where they are.
+ * @throws ERR_CONFIG if the batch moves a column, a user or an item
+ */
+export function checkPlaces(from: TrainedModel, data: Dataset): void {
+  const remedy = 'leave these rows out, or train a new model on all rows';
+  const rule = "a program's tables keep their rows";
+  if (data.kind === 'samples') {
+    const moved = findColumnPlaces(from, data)?.findIndex((to, column) => to !== column) ?? -1;
+    if (moved < 0) return;
+    const added = `the new column "${data.columnNames[moved]}" would move later ones`;
+    refuseWarmStart(`${rule}, and ${added}`, remedy);
+  }
+  if (data.kind !== 'ratings') return;
+  for (const side of ['user', 'item'] as const) {
+    if (knownIds(from, data, side)[0] === 0) continue;
+    refuseWarmStart(`${rule}, and the new ${side} ${data[`${side}Base`]} would move them`, remedy);
   }
 }
 

@@ -22,8 +22,18 @@ function* pairTensors(
     const saved = findTensor(from, tensor.name);
     if (axis === undefined || String(saved?.shape) !== String(tensor.shape)) continue;
     const values = { before: viewFloats(arena, saved!), after: viewFloats(arena, tensor) };
-    yield { ...values, ...splitShape(tensor.shape, axis) };
+    yield { name: tensor.name, ...values, ...splitShape(tensor.shape, axis) };
   }
+}
+
+/** Shrinks the values of a row that are not `absent` until its length is at most 1. */
+function limitLength(row: Float32Array, absent: Uint8Array): void {
+  const sumSquares = (flag: number) =>
+    row.reduce((sum, value, j) => (absent[j] === flag ? sum + value * value : sum), 0);
+  const [kept, trained] = [sumSquares(1), sumSquares(0)];
+  if (kept === 0 || trained === 0 || kept + trained <= 1) return;
+  const factor = Math.sqrt(Math.max(0, 1 - kept) / trained);
+  row.forEach((value, j) => (row[j] = absent[j] === 1 ? value : value * factor));
 }
 
 /** Restores the columns that are 0 in all rows of all hosts. */
@@ -39,16 +49,21 @@ export async function keepAbsentColumns(
   const mark = arena.mark();
   const moments = await momentsOf(session, data);
   const centre = findTensor(update.from, axes.centre ?? '');
-  for (let j = 0; j < data.columns; j++) {
-    if (moments.squares(j) !== 0 || (centre && arena.f32[centre.at / 4 + j] !== 0)) continue;
-    for (const { before, after, outer, length, inner } of pairs) {
-      for (let o = 0; o < outer; o++) {
-        const first = (o * length + j) * inner;
-        after.set(before.subarray(first, first + inner), first);
-      }
+  const absent = new Uint8Array(data.columns).map((_, j) =>
+    Number(
+      moments.squares(j) === 0 && (centre === undefined || arena.f32[centre.at / 4 + j] === 0),
+    ),
+  );
+  arena.release(mark);
+  if (!absent.includes(1)) return;
+  for (const { name, before, after, outer, length, inner } of pairs) {
+    for (let at = 0; at < after.length; at++) {
+      if (absent[Math.floor(at / inner) % length] === 1) after[at] = before[at]!;
+    }
+    for (let row = 0; row < outer && axes.tensors?.[name]?.isNormalized === true; row++) {
+      limitLength(after.subarray(row * length, (row + 1) * length), absent);
     }
   }
-  arena.release(mark);
 }
 
 /** A bias so low that its class has the probability 0. */

@@ -150,7 +150,7 @@ export const sparseCoding = defineModel({
     stored.count('nonzeros', 1);
     stored.floats('dictionary', [atoms, features]);
   },
-  axes: () => ({ tensors: { dictionary: { column: 1, keepsAbsent: true } } }),
+  axes: () => ({ tensors: { dictionary: { column: 1, keepsAbsent: true, isNormalized: true } } }),
   sampleWeights: { scale: 'given' },
   train: trainRows,
   ...codingBy({ name: 'atom', count: 'atoms', tensor: 'dictionary', solve }),

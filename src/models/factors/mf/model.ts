@@ -161,17 +161,19 @@ async function train(session: Session, request: MfRequest): Promise<Learnt> {
   const { rank, bias, implicit } = programOptions(request).options;
   checkShape(from, 'rank', rank);
   checkShape(from, 'bias', bias);
-  const { planUpdate } = await import('./update.ts');
+  const { copyRatings, planUpdate } = await import('./update.ts');
   const merge = await planUpdate(session, from, data);
   if (merge === undefined) return trainBatch(session, request);
   checkShape({ facts: { implicit: fitOf(from).confidence > 0 } }, 'implicit', implicit);
+  const seen = copyRatings(session.host.arena, data);
   const batch = await trainBatch(session, { ...request, test: undefined });
   const trained = await merge({ model: 'mf', facts: batch.facts, tensors: batch.tensors });
   const rmse = async (ratings: Ratings) => (await evaluate(session, trained, ratings))['rmse']!;
   const metrics = {
     ...batch.metrics,
-    ...(!implicit && { trainRmse: await rmse(data), ...(test && { rmse: await rmse(test) }) }),
-    ...(test && (await rankHere(session, trained, { data: test, seen: data, top: offered }))),
+    ...(!implicit && seen && { trainRmse: await rmse(seen) }),
+    ...(!implicit && test && { rmse: await rmse(test) }),
+    ...(test && seen && (await rankHere(session, trained, { data: test, seen, top: offered }))),
   };
   return { ...batch, facts: trained.facts, tensors: trained.tensors, metrics };
 }

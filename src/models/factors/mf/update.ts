@@ -84,6 +84,16 @@ async function countAll(session: Session, { user, item }: Readonly<Record<Side, 
   };
 }
 
+/** A copy to score the merged model with, since training rewrites its ratings. Undefined for ratings on disk. */
+export function copyRatings(arena: Arena, data: Ratings): Ratings | undefined {
+  if (data.spill !== undefined) return undefined;
+  const blocks = data.blocks.map(({ count, user, item, value }) => {
+    const copy = (at: number) => placeIntegers(arena, arena.i32.subarray(at / 4, at / 4 + count));
+    return { count, user: copy(user), item: copy(item), value: copy(value) };
+  });
+  return { ...data, blocks };
+}
+
 /**
  * Compares the batch with the saved model, before training. Returns a function that merges the trained model with the
  * saved one; undefined if the batch includes the earlier ratings. @throws ERR_CONFIG if they share no id
