@@ -96,13 +96,13 @@ function curvesText(explanation: Explanation, { width }: Layout): string {
 
 function rowText(
   { number, prediction, mean, score, parts }: RowExplained,
-  { unit, subject = '' }: Explanation,
+  { unit, subject = '', resolution }: Explanation,
   { width }: Layout,
 ): string {
-  const own = scoreText(unit, score);
+  const own = scoreText(unit, score, resolution);
   const says =
     unit === 'number' ? own : `${printable(prediction)}. For ${printable(subject)} it has ${own}`;
-  const head = `Row ${number}: ${says}, where a mean row has ${scoreText(unit, mean)}.`;
+  const head = `Row ${number}: ${says}, where a mean row has ${scoreText(unit, mean, resolution)}.`;
   const rows = parts
     .slice(0, 20)
     .map(({ name, cell, adds }) => [addsText(unit, adds), printable(name), printable(cell)]);
@@ -112,14 +112,14 @@ function rowText(
 
 /** Notes below a table. */
 function notesText(explanation: Explanation, { width, all }: Layout): string {
-  const { columns, intercept, unit, mean = 0 } = explanation;
+  const { columns, intercept, unit, mean = 0, resolution } = explanation;
   const minor = columns.filter((column) => column.minor === true && column.effect !== undefined);
   const names = minor.map(({ name }) => printable(name));
   const quality = qualityText(explanation);
   const notes = [
     !all && names.length > 0 && `Hardly matter: ${names.join(', ')}.`,
     intercept !== undefined &&
-      `Intercept ${short(intercept)}; rows have ${scoreText(unit, mean)} on average.`,
+      `Intercept ${short(intercept, resolution)}; rows have ${scoreText(unit, mean, resolution)} on average.`,
     quality !== undefined && `${quality} ${importanceNote}`,
   ].filter((note) => note !== false);
   return notes.length === 0 ? '' : `\n${wrapped(notes.join('\n'), width)}\n`;

@@ -12,6 +12,7 @@ import { runOnnx } from '../helpers/onnx-runtimes.ts';
 import { jobOf, trainAt } from '../helpers/resumed.ts';
 import { runLine } from '../helpers/run-line.ts';
 import { longTest } from '../helpers/long.ts';
+import { explanationText } from '../../src/cli/explanation.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-label-scaling-'));
 test.after(() => rmSync(folder, { recursive: true }));
@@ -183,6 +184,8 @@ test('label scaling: printed predictions, intervals and explanations have the of
   assertNear(Number(row!.prediction), value, 1e-2);
   assertNear(mean, FAR + 4, 0.3);
   await model.save(join(folder, 'model'));
+  const text = explanationText(await model.explain(X, { row: 1 }), { width: 200, all: false });
+  assertNear(Number(/Row 1: ([\d.]+)/.exec(text)?.[1]), value, 0.1);
   await runLine(folder, 'predict @model @plain.csv --out @said.txt');
   const printed = readFileSync(join(folder, 'said.txt'), 'utf8').split(/\s/, 3).map(Number);
   [value, low, high].forEach((expected, i) => assertNear(printed[i]!, expected, 1e-4));

@@ -3,7 +3,7 @@
 import { dirname, resolve } from 'node:path';
 import { refuse, SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import type { Samples } from '../../data/dataset.ts';
+import type { LabelScaling, Samples } from '../../data/dataset.ts';
 import { wantedIn } from '../../judging/wanted.ts';
 import { makeFolder, writeWhole } from '../../data/written/file.ts';
 import { predictRows } from '../contract/evaluate.ts';
@@ -24,6 +24,7 @@ import { explainPredictions, notExplained } from './predicted.ts';
 import { rowAt, sampleRows } from './sample.ts';
 import { shuffleFields, type Shuffled } from './shuffle.ts';
 import { writeShares } from './shares.ts';
+import { countOffsetDigits } from '../contract/label-offset.ts';
 
 type Request = ExplainRequest<Samples>;
 
@@ -195,13 +196,17 @@ async function explainColumns(explained: Explained, request: Request): Promise<E
   const columns = await columnsOf(explainer, { shuffled, curves, rows }, show);
   const facts = trained.facts as ColumnFacts;
   const subject = subjectOf(facts, asked.one);
-  if (file !== undefined) await writeShares(session, explainer, { data: data!, file });
+  const { labelOffset, labelScale = 1 } = trained.facts as LabelScaling;
+  const offsetDigits = countOffsetDigits(facts);
+  if (file !== undefined)
+    await writeShares(session, explainer, { data: data!, file, offsetDigits });
   return {
     score: what === '' ? subject : `${what} "${facts.classes[asked.one]}"`,
     unit,
     subject,
     mean: curves?.mean ?? explainer.mean,
     ...(intercept !== undefined && { intercept }),
+    ...(labelOffset !== undefined && { resolution: labelScale / 10 }),
     ...(shuffled && { metric: shuffled.metric, quality: shuffled.quality, tried: shuffled.rows }),
     columns,
     ...(row && { row: await explainRow(explainer, row) }),

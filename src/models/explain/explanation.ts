@@ -75,6 +75,8 @@ export type Explanation = {
   /** The mean score; for linear models the score of a row of zeros. */
   readonly mean?: number;
   readonly intercept?: number;
+  /** For labels far from 0: a difference of scores that printed numbers must show. */
+  readonly resolution?: number;
   /** Name of the metric that `lost` and `shuffled` refer to, its value, and the number of rows. */
   readonly metric?: string;
   readonly quality?: number;

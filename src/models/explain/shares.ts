@@ -12,7 +12,7 @@ import type { Explainer } from './explanation.ts';
 /** Rows per write. The event loop runs between writes. */
 const rowsAtOnce = 16;
 
-const rounded = (x: number) => String(Number(x.toPrecision(6)));
+const rounded = (x: number, moreDigits = 0) => String(Number(x.toPrecision(6 + moreDigits)));
 
 /** Appends underscores to an output column's name until it differs from all columns of the data. */
 const freeName = (name: string, taken: readonly string[]): string =>
@@ -21,7 +21,11 @@ const freeName = (name: string, taken: readonly string[]): string =>
 export async function writeShares(
   { host, signal }: Session,
   { fields, sharesOf, isSampled }: Explainer,
-  { data, file: path }: { readonly data: Samples; readonly file: string },
+  {
+    data,
+    file: path,
+    offsetDigits,
+  }: { readonly data: Samples; readonly file: string; readonly offsetDigits: number },
 ): Promise<void> {
   if (isSampled === true) {
     const rule = '--rows is for trees and linear models';
@@ -45,7 +49,8 @@ export async function writeShares(
       kernels.row_dense(storageCode[data.storage], entry, data.columns, data.scale, to, work);
       const { mean, adds } = await sharesOf(arena.f32.subarray(to / 4, to / 4 + data.columns));
       const score = adds.reduce((sum, x) => sum + x, mean);
-      const cells = [mean, score, ...order.map((i) => adds[i]!)].map(rounded);
+      const scores = [mean, score].map((x) => rounded(x, offsetDigits));
+      const cells = [...scores, ...order.map((i) => rounded(adds[i]!))];
       lines += `${row + 1},${cells.join(',')}\n`;
       if ((row + 1) % rowsAtOnce !== 0) continue;
       signal.throwIfAborted();

@@ -36,7 +36,8 @@ const known = [
 for (const [label, loss, half] of known) {
   test(`boosting: ${JSON.stringify(loss)} finds what XGBoost does`, async () => {
     const data = columnsOf('a', 'b', 'c', ...('exposure' in loss ? ['time' as const] : []), label);
-    const options = { threads: 2, trees: 10, depth: 4, ...loss };
+    // XGBoost's λ and minimum leaf weight are 1 in any unit of the labels.
+    const options = { threads: 2, trees: 10, depth: 4, lambda: 1, minLeaf: 1, ...loss };
     const model = await new BoostingRegressor(options).fit(data, label);
     const { objective } = model.summary;
     assert.ok(Math.abs(objective - half) < 1e-4 * half, `${objective}, not ${half}`);

@@ -11,15 +11,20 @@ const [width, height, edge] = [240, 90, 4];
 /** Maximum number of categories on a card. The highest and the lowest scores are kept. */
 const categoriesShown = 10;
 
-type Drawing = { readonly unit: Unit | undefined; readonly scale: Scale; readonly mean: number };
+type Drawing = {
+  readonly unit: Unit | undefined;
+  readonly scale: Scale;
+  readonly mean: number;
+  readonly resolution: number | undefined;
+};
 
 /** The common scale of all curves. */
-export function drawingOf({ columns, unit, mean }: Explanation): Drawing {
+export function drawingOf({ columns, unit, mean, resolution }: Explanation): Drawing {
   const scores = columns.flatMap(({ curve }) => curve.map(({ score }) => shownAs(unit, score)));
   const own = mean === undefined ? (scores[0] ?? 0) : shownAs(unit, mean);
   const all = [...scores, own];
   const [least, most] = [Math.min(...all), Math.max(...all)];
-  return { unit, scale: { least, most }, mean: own };
+  return { unit, scale: { least, most }, mean: own, resolution };
 }
 
 /** A histogram of the rows: a bar for each point of the curve. */
@@ -32,7 +37,10 @@ function rowsPart(places: readonly number[], rows: readonly number[]): string {
   return `<svg class="rows" viewBox="0 0 ${width} 12" role="img" aria-label="where the rows lie">${bars.join('')}</svg>`;
 }
 
-function linePart({ name, curve, rows }: ColumnExplained, { unit, scale, mean }: Drawing): string {
+function linePart(
+  { name, curve, rows }: ColumnExplained,
+  { unit, scale, mean, resolution }: Drawing,
+): string {
   const first = curve[0]!;
   const last = curve[curve.length - 1]!;
   const across = { least: first.x ?? 0, most: last.x ?? 0 };
@@ -40,8 +48,8 @@ function linePart({ name, curve, rows }: ColumnExplained, { unit, scale, mean }:
   const y = (shown: number) => edge + (1 - placeOn(scale, shown)) * (height - 2 * edge);
   const shown = curve.map(({ score }) => shownAs(unit, score));
   const line = shown.map((score, i) => `${places[i]!.toFixed(1)},${y(score).toFixed(1)}`).join(' ');
-  const start = unbroken(shownText(unit, shown[0]!));
-  const end = unbroken(shownText(unit, shown[shown.length - 1]!));
+  const start = unbroken(shownText(unit, shown[0]!, resolution));
+  const end = unbroken(shownText(unit, shown[shown.length - 1]!, resolution));
   const words = `${name}: ${start} at ${first.at}, ${end} at ${last.at}`;
   const level = y(mean).toFixed(1);
   return `<svg viewBox="0 0 ${width} ${height}" role="img" aria-label="${escaped(words)}">
@@ -51,7 +59,10 @@ ${rows === undefined ? '' : rowsPart(places, rows)}
 <span>${escaped(last.at)}<br><b>${end}</b></span></p>`;
 }
 
-function categoriesPart({ curve, rows }: ColumnExplained, { unit, scale, mean }: Drawing): string {
+function categoriesPart(
+  { curve, rows }: ColumnExplained,
+  { unit, scale, mean, resolution }: Drawing,
+): string {
   const half = categoriesShown / 2;
   const all = [...curve.keys()].toReversed();
   const isCut = all.length > categoriesShown;
@@ -61,7 +72,7 @@ function categoriesPart({ curve, rows }: ColumnExplained, { unit, scale, mean }:
     const own = shownAs(unit, score);
     const share =
       rows === undefined ? '' : ` <small>${Math.round(100 * rows[i]!)} % of rows</small>`;
-    return `<li><p><span>${escaped(at)}${share}</span> <b>${unbroken(shownText(unit, own))}</b></p>
+    return `<li><p><span>${escaped(at)}${share}</span> <b>${unbroken(shownText(unit, own, resolution))}</b></p>
 ${bar(scale, mean, own, [mean])}</li>`;
   });
   const rest = `<li class="note">${all.length - shown.length} more between them</li>`;

@@ -29,7 +29,7 @@ deviations: columns in which a cluster is special come first.</p>`;
     return `<p>Each row is a weighted sum of these patterns.${bars}</p>`;
   }
   const { scale, mean } = drawingOf(explanation);
-  const text = (x: number) => unbroken(shownText(unit, x));
+  const text = (x: number) => unbroken(shownText(unit, x, explanation.resolution));
   const quality = qualityText(explanation);
   const isSure = explanation.columns.some(({ effect }) => effect?.margin !== undefined);
   const notes = [

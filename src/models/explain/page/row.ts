@@ -9,7 +9,7 @@ const partsShown = 15;
 
 export function rowPart(
   { number, prediction, mean, score, parts }: RowExplained,
-  { unit, subject = '' }: Explanation,
+  { unit, subject = '', resolution }: Explanation,
 ): string {
   const shown = parts.slice(0, partsShown);
   const others = parts.slice(partsShown);
@@ -26,7 +26,7 @@ export function rowPart(
     return `<li><p><b>${escaped(name)}</b>${value}</p><p class="number">${addsPart(unit, adds)}</p>
 ${bar(scale, steps[i]!, steps[i + 1]!, [steps[i + 1]!])}</li>`;
   });
-  const text = (x: number) => unbroken(scoreText(unit, x));
+  const text = (x: number) => unbroken(scoreText(unit, x, resolution));
   return `<section><h2>Row ${number}: ${escaped(prediction)}</h2>
 <p>From a mean row, ${text(mean)}, to this one, ${text(score)} for ${escaped(subject)}:</p>
 <ol class="steps">${items.join('\n')}</ol></section>`;
