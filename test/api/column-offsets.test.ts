@@ -7,6 +7,7 @@ import { createPrng } from '../../src/base/prng.ts';
 import { fitOffset } from '../../src/data/offsets/fit.ts';
 import {
   Boosting,
+  BoostingRegressor,
   close,
   Dnn,
   Kmeans,
@@ -153,6 +154,24 @@ test('intercepts, explanations, centres and restored rows are in the units of th
   restored.forEach((row, i) => assertNear(row[1]!, X[i]![1]!, 1e-3));
 });
 
+test('a warm start keeps the offsets of its model', async () => {
+  const steps = small.map(([, step]) => step);
+  const later = X.map(([noise, level]) => [noise!, level! + 30]);
+  const name = (rows: typeof X) => rows.map(([noise, level]) => ({ noise, level }));
+  for (const form of [(rows: typeof X) => rows, name]) {
+    const first = await new BoostingRegressor(one).fit<object, string, number[]>(form(X), steps);
+    const before = await first.predict<object>(form(X));
+    const options = { ...one, warmStart: first, trees: 1, learningRate: 1e-9 };
+    const next = await new BoostingRegressor(options).fit<object, string, number[]>(
+      form(later),
+      steps,
+    );
+    (await next.predict<object>(form(X))).forEach((value, row) =>
+      assertNear(value, before[row]!, 1e-4),
+    );
+  }
+});
+
 test('models that depend on zero get no offset, but a warning', async () => {
   const models = [
     await new Logistic({ ...one, intercept: false, passes: 2 }).fit(X, y),
@@ -209,6 +228,20 @@ test('ONNX takes such a column as float64, and XGBoost gets thresholds in its un
       const { probabilities = [] } = await runOnnx(await convert(model, 'model.onnx'), inputs);
       const right = y.filter((label, row) => Number(probabilities[2 * row + 1]) > 0.5 === label);
       assert.ok(right.length > 0.9 * y.length, `${right.length} rows are right`);
+    }
+    for (const [model, rows] of [
+      [trees, X.map((row) => ({ level: row[1] }))],
+      [cases[1][0], X],
+    ] as const) {
+      await convert(model, 'model.onnx');
+      const [from, to] = [join(folder, 'model.onnx'), join(folder, 'back')];
+      const hooks = { signal: new AbortController().signal, onEvent: () => undefined };
+      await runJob({ command: 'convert', from, to }, hooks);
+      const back = (await load(to)) as typeof trees;
+      assert.equal(
+        rows.map((row) => String(back.predictOne(row))),
+        y.map(String),
+      );
     }
     assert.equal(warnings, []);
     const json = (await convert(trees, 'model.json')).toString();

@@ -35,6 +35,8 @@ export type Source =
       /** True if the input has an integer type. */
       readonly isWhole: boolean;
       readonly fill?: number;
+      /** Subtracted before the value is rounded to float32. `fill` refers to the difference. */
+      readonly offset?: number;
       readonly codes?: readonly number[];
     }
   /** 1 if a cell is missing; with `code`, if a number equals the code. */

@@ -21,11 +21,20 @@ import {
   type Shares,
   type Value,
 } from './values.ts';
+import { types } from '../graph.ts';
 
 const same: Read = ([value], operation) => [value ?? refuseOperator(operation)];
 
 /** Codes of the floating-point types. */
 const fractional = [1, 10, 11];
+
+/** An input minus a constant that is then rounded to float32 is a column with an offset, which keeps its digits. */
+function takeOffset(column: Column): Column {
+  const [source, weight] = soleSource(column) ?? [];
+  if (source?.kind !== 'number' || weight !== 1 || column.start === 0) return column;
+  const isInput = source.fill === undefined && source.offset === undefined;
+  return isInput ? columnOf({ ...source, offset: -column.start }) : column;
+}
 
 /** A cast to an integer type would truncate, so it is only allowed for integer inputs. */
 const cast: Read = ([value], operation) => {
@@ -37,6 +46,9 @@ const cast: Read = ([value], operation) => {
   if (value?.kind === 'texts') return refuseOperator(operation, 'parses numbers from strings');
   if (value?.kind === 'columns' && isCut && !value.columns.every(isWhole)) {
     return refuseOperator(operation, 'cuts fractions off');
+  }
+  if (value?.kind === 'columns' && operation.how.number('to') === types.single) {
+    return columns(value.columns.map(takeOffset));
   }
   return same([value], operation);
 };

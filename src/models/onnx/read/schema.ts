@@ -13,6 +13,7 @@ export type TableColumn = {
 type Used = {
   /** The value that replaces missing cells. */
   fill?: number | undefined;
+  offset?: number | undefined;
   hasGaps: boolean;
   codes: ReadonlySet<number>;
   readonly categories: Set<string>;
@@ -52,10 +53,16 @@ function usesOf(
     else if (source.kind === 'number') {
       const codes = new Set(source.codes);
       const isNew = !used.isNumber;
-      if (!isNew && (used.fill !== source.fill || [...codes].join() !== [...used.codes].join())) {
+      const isOther = used.fill !== source.fill || used.offset !== source.offset;
+      if (!isNew && (isOther || [...codes].join() !== [...used.codes].join())) {
         throw conflict(name);
       }
-      [used.isNumber, used.fill, used.codes] = [true, source.fill, codes];
+      [used.isNumber, used.fill, used.offset, used.codes] = [
+        true,
+        source.fill,
+        source.offset,
+        codes,
+      ];
     } else if (source.kind === 'code') {
       used.isCoded = true;
       for (const text of source.categories) used.categories.add(text);
@@ -105,6 +112,7 @@ export function planColumns(
       kind: 'number',
       ...place,
       ...gap,
+      ...(used.offset !== undefined && { offset: used.offset }),
       ...(used.fill !== undefined && { mean: used.fill }),
     });
   });
