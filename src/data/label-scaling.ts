@@ -87,6 +87,16 @@ function chooseOffset(median: number, scale: number): number {
   return Number(`${Math.round(median / 10 ** exponent)}e${exponent}`);
 }
 
+/** At this many scales from 0, f32 resolves only a hundredth of a scale. */
+const ROUNDED_RATIO = 1e5;
+
+/** The median of the labels, if they differ so little beside it that f32 loses their differences despite `offset`. */
+export function findRoundedMedian(sample: LabelSample, offset: number): number | undefined {
+  const { low, median, high } = computeQuartiles(sample);
+  const isRounded = high > low && Math.abs(median - offset) > (ROUNDED_RATIO * (high - low)) / 2;
+  return isRounded ? median : undefined;
+}
+
 /** Fits the scaling for a loss with a log link, which depends on the labels' distance from 0. */
 export const fitLogLinkScaling = (sample: LabelSample): LabelScaling => ({
   labelScale: Math.fround(computePositiveMedian(sample)) || 1,

@@ -218,6 +218,11 @@ test('label scaling: skewed labels far from 0 get no log link, which would apply
   assertNear(row!.score, model.predictOne(X[0]!), 1e-3);
 });
 
+test('label scaling: a log link, which allows no offset, warns of the digits that it loses', async () => {
+  const { said } = await runLine(folder, 'train boosting @plain.csv --loss gamma --trees 1');
+  assert.match(said, '32-bit');
+});
+
 test('label scaling: mf warns of ratings whose digits 32 bits lose', async () => {
   write('ratings.csv', [
     'user,item,rating',

@@ -4,7 +4,12 @@
 import { together } from '../../base/together.ts';
 import type { LabelScaling, Samples, Target } from '../../data/dataset.ts';
 import { readExactLabels } from '../../data/exact-labels.ts';
-import { fitLabelScaling, fitLogLinkScaling, sampleLabels } from '../../data/label-scaling.ts';
+import {
+  findRoundedMedian,
+  fitLabelScaling,
+  fitLogLinkScaling,
+  sampleLabels,
+} from '../../data/label-scaling.ts';
 import { labelledAt, withTarget } from '../../data/targets.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { Explainer } from '../explain/explanation.ts';
@@ -52,12 +57,24 @@ function applyScalings(arena: Arena, data: Samples, { label, targets }: Scalings
   return { ...data, ...(data.targets && { targets: data.targets.map(scaleTarget) }) };
 }
 
+/** The offset of a training that cannot choose one, and the option that causes it. */
+function findFixedOffset({ keeping }: Session, { options, from }: TrainRequest<Samples>) {
+  const { loss, intercept, task } = options;
+  // These models depend on where 0 is.
+  if (hasLogLink(loss)) return { offset: 0, cause: `--loss ${String(loss)}` };
+  if (intercept === false) return { offset: 0, cause: '--no-intercept' };
+  if (task === 'ranking') return { offset: 0, cause: '--task ranking' };
+  if (from !== undefined) return { offset: getLabelOffset(from.facts), cause: '--warm-start' };
+  return keeping?.hasRawLabels === true ? { offset: 0, cause: 'this --checkpoint' } : undefined;
+}
+
 /** Fits the scaling of one numeric label. `whole`: every host has all rows. */
 async function fitScaling(
   session: Session,
-  { data, options, from }: TrainRequest<Samples>,
+  request: TrainRequest<Samples>,
   whole: boolean,
 ): Promise<LabelScaling> {
+  const { data, options } = request;
   const size = options['loss'] === 'huber' ? SAMPLE_ROWS.huber : SAMPLE_ROWS.usual;
   const { arena } = session.host;
   const sample = await (whole
@@ -65,13 +82,16 @@ async function fitScaling(
     : together(session.world, 'labels', ({ gather }) =>
         sampleLabels(arena, data, { size, gather }),
       ));
-  if (hasLogLink(options['loss'])) return fitLogLinkScaling(sample);
-  // A model without an intercept passes through 0, and the gain of a ranking grows with the label itself.
-  if (options['intercept'] === false || options['task'] === 'ranking') {
-    return fitLabelScaling(sample, 0);
+  const fixed = findFixedOffset(session, request);
+  if (fixed === undefined) return fitLabelScaling(sample);
+  const median = findRoundedMedian(sample, fixed.offset);
+  if (median !== undefined) {
+    const what = `labels near ${Number(median.toPrecision(6))} lose their last digits as 32-bit floats`;
+    session.warn(`${what}, because ${fixed.cause} allows no offset to be fitted: train without it`);
   }
-  if (from !== undefined) return fitLabelScaling(sample, getLabelOffset(from.facts));
-  return fitLabelScaling(sample, session.keeping?.hasRawLabels === true ? 0 : undefined);
+  return hasLogLink(options['loss'])
+    ? fitLogLinkScaling(sample)
+    : fitLabelScaling(sample, fixed.offset);
 }
 
 async function fitScalings(

@@ -12,6 +12,7 @@ import { tensor, writeFile } from '../onnx/file.ts';
 import { openGraph, type Graph } from '../onnx/graph.ts';
 import { describePrediction, writePrediction } from '../onnx/prediction.ts';
 import { openMatrix } from '../onnx/columns.ts';
+import { getLabelOffset } from '../contract/label-offset.ts';
 
 export type NetTensor = { readonly shape: readonly number[]; readonly values: Float32Array };
 
@@ -83,8 +84,10 @@ function finish(graph: Graph, facts: NetFacts, from: string): void {
   const { task, outputs, mean, deviation } = facts;
   if (task === 'regression') {
     const sized = node('Mul', [from, constant([deviation])]);
-    const number = node('Add', [sized, constant([mean])]);
-    writePrediction(graph, facts, { from: number, to: 'prediction' });
+    const to = 'prediction';
+    const hasOffset = getLabelOffset(facts) !== 0;
+    const number = node('Add', [sized, constant([mean])], hasOffset ? {} : { to });
+    if (hasOffset) writePrediction(graph, facts, { from: number, to });
   } else if (outputs > 1) node('Softmax', [from], { to: 'probabilities', how: { axis: 1 } });
   else {
     const second = node('Sigmoid', [from]);
