@@ -488,7 +488,7 @@ test('numbers to predict are no classes: mlr warns and logistic refuses, both na
   );
 });
 
-test('labels that training did not have are wrong, and count for no loss', async () => {
+test('labels that training did not have are wrong, and have probability 0 in the log loss', async () => {
   await withFile('0,0,a\n0,1,a\n9,0,b\n9,1,b\n', (data) =>
     withFile('0,0,a\n9,1,b\n9,0,zebra\n0,1,a\n', async (test) => {
       const warnings: string[] = [];
@@ -508,9 +508,10 @@ test('labels that training did not have are wrong, and count for no loss', async
       const known = await of('0,0,a\n9,1,b\n0,1,a\n');
       assert.is(known['accuracy'], 1);
       const none = await of('0,0,zebra\n');
-      assert.equal([none['accuracy'], 'logLoss' in none], [0, false], 'no row has a loss');
-      const ratio = metrics['logLoss']! / known['logLoss']!;
-      assert.ok(Math.abs(ratio - 1) < 1e-12, `mean loss of the known rows: ${ratio}`);
+      const clipped = -Math.log(Number.EPSILON);
+      assert.equal([none['accuracy'], none['logLoss']], [0, clipped]);
+      const ratio = metrics['logLoss']! / ((3 * known['logLoss']! + clipped) / 4);
+      assert.ok(Math.abs(ratio - 1) < 1e-12, `mean loss of all rows: ${ratio}`);
     }),
   );
 });
