@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import type { Samples, Storage } from '../../src/data/dataset.ts';
+import type { Corpus, Samples, Storage } from '../../src/data/dataset.ts';
 import type { Arena } from '../../src/memory/arena.ts';
 import type { Model } from '../../src/models/contract/model.ts';
 import type { ModelOptions } from '../../src/models/contract/options.ts';
@@ -12,6 +12,7 @@ import { columnOf } from '../../src/data/rows/columns.ts';
 import { withHost } from '../helpers/hosts.ts';
 import { placeSamples, requestOf, sessionOf } from '../helpers/models.ts';
 import { models } from '../helpers/registry.ts';
+import { placeCorpus } from '../helpers/topics.ts';
 
 function placeRows(arena: Arena, storage: Storage, rows: number, columns: number): Samples {
   const { uniform } = createPrng(3);
@@ -77,6 +78,36 @@ for (const model of models.filter(
       }
     }));
 }
+
+for (const model of models.filter(({ input }) => input === 'corpus') as readonly Model<Corpus>[]) {
+  test(`loaded documents: ${model.name} leaves them as they were`, () =>
+    withHost(1, async (host) => {
+      const { arena } = host;
+      const from = arena.mark();
+      const documents = Array.from(
+        { length: 30 },
+        (_, i) =>
+          [
+            [i % 4, 2],
+            [4 + (i % 5), 1],
+          ] as const,
+      );
+      const data = { ...placeCorpus(arena, documents, 9), classes: ['a', 'b'] };
+      for (const { target, documents: count } of data.blocks) {
+        for (let i = 0; i < count; i++) arena.i32[target / 4 + i] = i % 2;
+      }
+      const to = arena.mark();
+      const before = hashMemory(arena, from, to);
+      const request = requestOf(model.name, data, { topics: 2 }, { passes: 3, audit: false });
+      await model.train(sessionOf(host), request);
+      assert.is(hashMemory(arena, from, to), before);
+    }));
+}
+
+test('loaded ratings: only mf has them, and sorts them in place because a copy would double its memory', () => {
+  const names = models.filter(({ input }) => input === 'ratings').map(({ name }) => name);
+  assert.equal(names, ['mf']);
+});
 
 for (const storage of ['f32', 'csr'] as const) {
   test(`loaded rows: large ${storage} rows are scaled without a copy, and restored after a failure too`, () =>
