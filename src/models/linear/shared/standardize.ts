@@ -37,12 +37,18 @@ type Scaling = {
 };
 
 /** Factors and means of the columns for --standardize. */
-async function fitFactors(session: Session, { data, from }: TrainRequest<Samples, Options>) {
+async function fitFactors(
+  session: Session,
+  { data, from }: TrainRequest<Samples, Options>,
+  centres: Scaling['centres'],
+) {
   const { means, deviations } = await spreadOf(session, data);
   const scales = columnScales(data, { deviations, standardize: true });
   // A column that is constant in the rows of a warm start may have a weight, which a factor of 0 would lose.
   const constant = from === undefined ? 0 : 1;
   const factors = scales.map((scale, j) => (deviations[j]! > 0 ? scale : constant));
+  // The variance of a far column is a difference of large sums, whose last bits depend on the number of hosts.
+  for (const j of centres.keys()) factors[j] = Number(factors[j]!.toPrecision(5));
   const saved = from?.facts['columnScales'];
   const measured = measuredColumns(data);
   if (Array.isArray(saved) && saved.length === measured.length && data.allColumns === undefined) {
@@ -73,7 +79,7 @@ async function fitScaling(
     options.intercept && isAffordable && session.keeping?.hasRawColumns !== true
       ? await findFarColumns(session, data, { distance, constants: from !== undefined })
       : new Map<number, number>();
-  if (options.standardize) return { ...(await fitFactors(session, request)), centres };
+  if (options.standardize) return { ...(await fitFactors(session, request, centres)), centres };
   if (centres.size === 0) return undefined;
   const means = new Float64Array(data.columns);
   return { factors: new Float64Array(data.columns).fill(1), means, centres };
