@@ -285,6 +285,31 @@ export function csr_count_columns(count: i32, directory: usize, counts: usize): 
   }
 }
 
+/** Rows that `addDenseMoments` adds between a load and a store of the sums. */
+const MOMENT_ROWS: i32 = 8;
+
+/** Adds MOMENT_ROWS unweighted f32 rows to the moments, two columns at a time, in the order of the rows. */
+function addDenseMoments(directory: usize, d: i32, moments: usize): void {
+  const zero = f64x2.splat(0), one = f64x2.splat(1), end = directory + (<usize>MOMENT_ROWS << 4);
+  for (let j = 0; j < d; j += 2, moments += 64) {
+    // The partner of an odd last column is padding: it reads the column's own cells, which are stored after it.
+    const next = j + 1 < d ? moments + 32 : moments;
+    let counts = f64x2.replace_lane(v128.load64_splat(moments), 1, load<f64>(next));
+    let sums = f64x2.replace_lane(v128.load64_splat(moments, 8), 1, load<f64>(next, 8));
+    let squares = f64x2.replace_lane(v128.load64_splat(moments, 16), 1, load<f64>(next, 16));
+    for (let entry = directory; entry < end; entry += 16) {
+      const x = f64x2.promote_low_f32x4(v128.load64_zero(load<usize>(entry) + (<usize>j << 2)));
+      counts = f64x2.add(counts, v128.and(one, f64x2.ne(x, zero)));
+      sums = f64x2.add(sums, x);
+      squares = f64x2.add(squares, f64x2.mul(x, x));
+    }
+    v128.store(next, f64x2.shuffle(counts, sums, 1, 3));
+    store<f64>(next, f64x2.extract_lane(squares, 1), 16);
+    v128.store(moments, f64x2.shuffle(counts, sums, 0, 2));
+    store<f64>(moments, f64x2.extract_lane(squares, 0), 16);
+  }
+}
+
 /**
  * Adds `count` rows to the moments of every column: {number of nonzero values, their sum, the sum of their squares,
  * 0}, f64. Each row's terms are multiplied by its weight (`weights`: f64 for each row; 0: all are 1).
@@ -292,6 +317,11 @@ export function csr_count_columns(count: i32, directory: usize, counts: usize): 
 export function columns_moments(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, weights: usize, moments: usize, work: usize,
 ): void {
+  if (storage == STORAGE_F32 && scale == 1 && !weights) {
+    for (; count >= MOMENT_ROWS; count -= MOMENT_ROWS, directory += <usize>MOMENT_ROWS << 4) {
+      addDenseMoments(directory, d, moments);
+    }
+  }
   for (let i = 0; i < count; i++) {
     const weight: f64 = weights ? load<f64>(weights + (<usize>i << 3)) : 1;
     const n = openRow(storage, directory, d, scale, work);
