@@ -93,7 +93,7 @@ onEveryBuild('csr_count_columns: counts every entry of every row once', (lab) =>
 
 onEveryBuild('columns_moments: count, sum and squares of nonzero values, all storages', (lab) => {
   for (let columns = 1; columns <= 67; columns++) {
-    const rows = randomRows({ count: 5, columns, classes: 2, seed: columns });
+    const rows = randomRows({ count: 19, columns, classes: 2, seed: columns });
     const before = Float64Array.from({ length: 4 * columns }, (_, at) => (at % 4 === 3 ? 0 : at));
     const want = before.slice();
     rows.pixels.forEach((_, i) => {
@@ -104,7 +104,7 @@ onEveryBuild('columns_moments: count, sum and squares of nonzero values, all sto
       lab.reset();
       const { code, directory, scale } = placeRows(lab, rows, storage);
       const [moments, work] = [lab.output(before), lab.output(2 * (columns + 16) * 4)];
-      lab.kernels.columns_moments(code, 5, directory, columns, scale, 0, moments, work);
+      lab.kernels.columns_moments(code, 19, directory, columns, scale, 0, moments, work);
       lab.check(`${storage}, ${columns} columns`);
       same(lab.f64(moments, 4 * columns), want, `${storage}, ${columns} columns`);
     }
