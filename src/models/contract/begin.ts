@@ -57,7 +57,7 @@ export function checkSamples({ facts }: TrainedModel, data: Samples): void {
   const describe = ({ length }: readonly string[]) => (length > 0 ? 'classes' : 'no classes');
   const [before, now] = [
     describe(classes),
-    data.labels === 'class' ? describe(data.classes) : 'no classes',
+    (data.labels ?? 'class') === 'class' ? describe(data.classes) : 'no classes',
   ];
   if (before === now) return;
   refuseWarmStart(`the model has ${before}, this training ${now}`, 'use the --task of the model');
