@@ -69,7 +69,7 @@ const divided = [
   [`${dnn} --batch-norm --batch-size 16`, 'blobs.csv', '--consistency bsp', [1, 1, 1]],
   [`${dnn} --batch-norm --batch-size 16`, 'blobs.csv', '--partitions 16', [1]],
   [cnn, 'blobs.csv', '--consistency ssp', [1, 1]],
-  ['mlr FILE --solver sgd', 'blobs.csv', '--consistency essp --staleness 30', [1, 1, 1]],
+  ['mlr FILE --solver sgd', 'blobs.csv', '--consistency async --partitions 3', [1, 1]],
 ] as const;
 
 for (const [line, file, options, threads] of divided) {
