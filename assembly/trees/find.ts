@@ -132,11 +132,6 @@ function findNumber(
 }
 
 /**
- * Smoothing for categorical splits. It is added to a category's H, which shrinks the mean of a category with fewer
- * rows than this towards 0. It is also added to λ in the gain of these splits.
- */
-const CAUTION: f64 = 10;
-/**
  * 2/π, the gain per category that a categorical split gets by pure chance, in units of the noise variance. (The best
  * set takes all categories with a mean above 0, and E|z| = √(2/π) for a standard normal z.) This gain is subtracted to
  * limit overfitting. The first FREE categories are exempt, because numeric splits gain about that much by chance too.
@@ -149,7 +144,7 @@ const FREE: f64 = 5;
  * work: 2304 bytes.
  */
 function findSet(
-  job: usize, column: i32, bins: i32, cells: usize, missing: i64, all: i64, bounds: i32, work: usize,
+  job: usize, column: i32, bins: i32, cells: usize, missing: i64, all: i64, smoothing: f64, bounds: i32, work: usize,
 ): void {
   const g = load<f64>(job), h = load<f64>(job, 8), order = work + 2048;
   let n: usize = 0;
@@ -157,7 +152,7 @@ function findSet(
     if (code == bins) code = MISSING;
     const own = code == MISSING ? missing : load<i64>(cells + (<usize>code << 3));
     if (own == 0) continue;
-    const mean = g * <f64><i32>(own >> 32) / (h * <f64><u32>own + CAUTION);
+    const mean = g * <f64><i32>(own >> 32) / (h * <f64><u32>own + smoothing);
     store<f64>(work + (<usize>code << 3), mean);
     let at = order + n++;
     for (; at > order && load<f64>(work + (<usize>load<u8>(at - 1) << 3)) > mean; at--) store<u8>(at, load<u8>(at - 1));
@@ -168,7 +163,7 @@ function findSet(
   for (let i: usize = 0; i + 1 < n; i++) {
     const code = <i32>load<u8>(order + i);
     left += code == MISSING ? missing : load<i64>(cells + (<usize>code << 3));
-    if (offer(job, left, all, CAUTION, chance, 0, bounds)) best = i + 1;
+    if (offer(job, left, all, smoothing, chance, 0, bounds)) best = i + 1;
   }
   if (best == 0) return;
   note(job, column, 0, missing != 0 ? 0 : UNKNOWN, 1);
@@ -183,9 +178,11 @@ function findSet(
 /**
  * Writes the best split of a node by the listed columns to `job`. If no split gains at least `least`, the column is −1.
  * signs: optional monotone constraints, an i32 per column: 1 for increasing, −1 for decreasing, 0 for none.
+ * smoothing: added to a category's H, which shrinks the mean of a rare category towards 0, and to λ in categorical splits.
  */
 export function boost_find(
-  count: i32, columns: usize, kinds: usize, signs: usize, size: i32, cells: usize, least: f64, job: usize, work: usize,
+  count: i32, columns: usize, kinds: usize, signs: usize, size: i32, cells: usize, least: f64, smoothing: f64, job: usize,
+  work: usize,
 ): void {
   const columnBytes = <usize>size << 3, behind = columnBytes - 8;
   const first = cells + <usize>load<i32>(columns) * columnBytes, end = cellBytes(kinds, load<i32>(columns));
@@ -200,7 +197,7 @@ export function boost_find(
   for (let i = 0; i < count; i++) {
     const column = load<i32>(columns + (<usize>i << 2)), kind = load<i32>(kinds + (<usize>column << 2));
     const from = cells + <usize>column * columnBytes, missing = load<i64>(from + behind);
-    if (kind < 0) findSet(job, column, -kind, from, missing, all, bounds, work);
+    if (kind < 0) findSet(job, column, -kind, from, missing, all, smoothing, bounds, work);
     else findNumber(job, column, kind, from, missing, all, signs ? load<i32>(signs + (<usize>column << 2)) : 0, bounds);
   }
   store<f64>(job, load<f64>(job, GAIN) - own, GAIN);

@@ -68,6 +68,8 @@ const FILLED: usize = 296;
 const NEXT_ROW: usize = 300;
 /** Minimum gain of a split, f64. */
 const MIN_GAIN: usize = 328;
+/** Smoothing of categorical splits, f64. */
+const SMOOTHING: usize = 336;
 
 // Layout of a node under construction, 128 bytes.
 //   i32   row range, level, first child (0: none), histogram, and the split that boost_find chose
@@ -199,7 +201,7 @@ function search(job: usize, id: i32): void {
   store<f64>(job, load<f64>(node, NODE_HIGH), LOW + 8);
   boost_find(
     field(job, CHOICE_COUNT), place(job, CHOICES), place(job, KINDS), place(job, SIGNS), field(job, SIZE), histogramAt(job, node),
-    load<f64>(job, MIN_GAIN), job, place(job, SPARE),
+    load<f64>(job, MIN_GAIN), load<f64>(job, SMOOTHING), job, place(job, SPARE),
   );
   if (isRoot) {
     store<f64>(node, load<f64>(job, 56), G);

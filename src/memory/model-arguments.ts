@@ -155,7 +155,7 @@ export const modelArguments = {
   boost_fill: ['count', 'rows', 'gradients', 'd', 'n', 'width', 'bins', 'size', 'cells', 'work'],
   boost_merge: ['d', 'kinds', 'size', 'parts', 'from', 'partBytes', 'to', 'parent'],
   boost_part: ['count', 'rows', 'bins', 'width', 'bin', 'missingLeft', 'set', 'spare'],
-  boost_find: ['count', 'columns', 'kinds', 'signs', 'size', 'cells', 'least', 'job', 'work'],
+  boost_find: ['count', 'columns', 'kinds', 'signs', 'size', 'cells', 'least', 'smoothing', 'job', 'work'],
   sparse_fill: ['count', 'rows', 'gradients', 'starts', 'entries', 'size', 'cells', 'total'],
   rank_pairs: ['first', 'last', 'starts', 'top', 'directory', 'weights', 'scores', 'seed', 'held', 'pairs', 'sums', 'work'],
   rank_score: ['first', 'last', 'starts', 'top', 'directory', 'scores', 'stride', 'sums', 'work'],

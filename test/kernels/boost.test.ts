@@ -111,7 +111,18 @@ onEveryBuild('boosting: the split that is found gains most of all', (lab) => {
     const given = Float64Array.of(unit, unit, lambda, 1, -Infinity, Infinity);
     const at = lab.output(new Float64Array(32).map((_, i) => given[i] ?? 0));
     const list = lab.input(Int32Array.from(columns));
-    lab.kernels.boost_find(columns.length, list, kinds, 0, size, whole, 0, at, lab.output(4096));
+    lab.kernels.boost_find(
+      columns.length,
+      list,
+      kinds,
+      0,
+      size,
+      whole,
+      0,
+      10,
+      at,
+      lab.output(4096),
+    );
     lab.check(columns.join());
     let best = 0;
     for (const j of columns) {
@@ -157,7 +168,7 @@ onEveryBuild('boosting: a set of categories gains as much less as it would by ch
     job[17] = noise;
     const at = lab.output(job);
     const list = lab.input(Int32Array.of(10));
-    lab.kernels.boost_find(1, list, kinds, 0, 16, whole, 0, at, lab.output(4096));
+    lab.kernels.boost_find(1, list, kinds, 0, 16, whole, 0, 10, at, lab.output(4096));
     return lab.f64(at + 48, 1)[0]!;
   };
   const noise = 0.1;

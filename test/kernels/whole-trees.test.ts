@@ -111,7 +111,8 @@ for (const [depth, leaves] of [
         notes,
         0,
       ];
-      const job = new Float64Array(42).fill(1e-10, 41);
+      const job = new Float64Array(43);
+      job.set([1e-10, 10], 41);
       job.set([unit, unit, lambda, least, -Infinity, Infinity]);
       job.set([rate, prior], 18);
       new Int32Array(job.buffer).set(fields, 40);

@@ -113,6 +113,7 @@ export const trees: Cases = {
         size,
         cells,
         least: 0,
+        smoothing: 10,
         job: lab.record(fields),
         work: lab.room(4096),
       };

@@ -17,7 +17,7 @@ import {
 import { choicesOf } from './tree.ts';
 import { boostRows, type Member, type Phase, type Turn, type WorkerState } from './worker.ts';
 import type { Range } from '../../../base/ranges.ts';
-import { getMinGain } from './loss.ts';
+import { getCategorySmoothing, getMinGain } from './loss.ts';
 
 /** Trees [first, last) of a round. */
 export type Trees = Turn & Range & { readonly kind: 'trees' };
@@ -41,9 +41,9 @@ const budget = 5_000_000;
 /**
  * Layout of the kernel's job struct. `noiseAt`: f64 index of the fields that follow boost_find's fields. `places`: i32
  * index of the sizes and addresses. `found`: i32 index of the result, the tree's node count and word count.
- * `minGainAt`: f64 index of the minimum gain.
+ * `minGainAt`: f64 index of the minimum gain, which the smoothing of categories follows.
  */
-const [jobBytes, noiseAt, places, found, minGainAt] = [336, 17, 40, 69, 41];
+const [jobBytes, noiseAt, places, found, minGainAt] = [344, 17, 40, 69, 41];
 
 /**
  * Returns a function that grows tree k of a round, and adds it to the scores. One kernel takes all steps of a tree
@@ -67,7 +67,7 @@ function openWhole(ctx: Member): (k: number, turn: Turn) => void {
     f64.set([1 / scales[0], 1 / scales[1], options.lambda, options.minLeaf], job / 8);
     f64.set(boundsOf(options), job / 8 + 4);
     f64.set([noise, options.rate, prior], job / 8 + noiseAt);
-    f64[job / 8 + minGainAt] = getMinGain(options.loss);
+    f64.set([getMinGain(options.loss), getCategorySmoothing(options.loss)], job / 8 + minGainAt);
     i32.set(
       [
         rows,

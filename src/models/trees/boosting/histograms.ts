@@ -4,7 +4,7 @@ import type { Arena } from '../../../memory/arena.ts';
 import { histogramBytes, roomOf, type Team } from './team.ts';
 import type { Node, Split, Sums } from './tree.ts';
 import type { Turn } from './worker.ts';
-import { getMinGain } from './loss.ts';
+import { getCategorySmoothing, getMinGain } from './loss.ts';
 
 type Found = { readonly sums: Sums; readonly split: Split | undefined };
 
@@ -90,7 +90,8 @@ export function openHistograms(ctx: Team) {
       f64[job64 + 5] = bounds[1];
       f64[job64 + 17] = noise;
       const own = [listed.length, list, kinds, signsAt, size, at(histogram)] as const;
-      kernels.boost_find(...own, getMinGain(ctx.options.loss), job, work);
+      const { loss } = ctx.options;
+      kernels.boost_find(...own, getMinGain(loss), getCategorySmoothing(loss), job, work);
       return foundAt(arena, job);
     },
   };

@@ -44,6 +44,10 @@ export type Loss = {
 /** Minimum gain of a split. Smaller gains are rounding errors. */
 export const getMinGain = ({ unit = 1 }: Loss): number => 1e-10 * unit;
 
+/** Smoothing of categorical splits: the curvature of 10 rows. With a log link it depends on the unit of the labels. */
+export const getCategorySmoothing = ({ kind, unit = 1 }: Loss): number =>
+  10 * (kind === 'tweedie' ? unit : 1);
+
 /** The quantile loss. Labels more than 3 interquartile ranges beyond the quartiles count as outliers (Tukey 1977). */
 export function quantileLoss(labels: Int32Array | Float32Array, quantile: number): Loss {
   const [low = 0, start = 0, high = 0] = quantilesOf(labels, [0.25, quantile, 0.75]);
