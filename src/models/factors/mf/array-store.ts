@@ -79,7 +79,8 @@ function inFile({ arena, buffer }: Tools, spill: RatingFile): ArrayStore {
       const offset = align(end, 16);
       file.write({ at: unit * unitBytes + offset, address: array.at, bytes: array.bytes });
       offsets.push(offset);
-      end = offset + array.bytes;
+      // The padding before an empty array is never written, so it must not be read back.
+      if (array.bytes > 0) end = offset + array.bytes;
     }
     return { unit, bytes: end, offsets };
   };
