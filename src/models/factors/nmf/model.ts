@@ -139,6 +139,27 @@ const errorOf = (loss: Facts['loss'], left: number, squares: number): Metrics =>
 
 type Request = TrainRequest<Samples, ValuesOf<typeof options>>;
 
+/**
+ * Copies the parts at `at`, and gives each column that is 0 in all of them the mean of its part. A new category starts
+ * with such a column, and a multiplicative update cannot leave 0.
+ */
+function seedNewColumns(
+  { host: { arena } }: Session,
+  at: number,
+  { rank, columns }: { readonly rank: number; readonly columns: number },
+): number {
+  const copy = arena.allocate(rank * columns * 4);
+  arena.f32.copyWithin(copy / 4, at / 4, at / 4 + rank * columns);
+  const parts = Array.from({ length: rank }, (_, t) =>
+    arena.f32.subarray(copy / 4 + t * columns, copy / 4 + (t + 1) * columns),
+  );
+  const means = parts.map((part) => part.reduce((sum, value) => sum + value, 0) / columns);
+  for (let j = 0; j < columns; j++) {
+    if (parts.every((part) => part[j] === 0)) parts.forEach((part, t) => (part[j] = means[t]!));
+  }
+  return copy;
+}
+
 async function trainRows(session: Session, request: Request): Promise<Learnt> {
   const { data, options: given, seed, from } = request;
   const { partitions, ...limits } = limitsOf(session, request, usualLimits);
@@ -146,6 +167,8 @@ async function trainRows(session: Session, request: Request): Promise<Learnt> {
   if (from !== undefined) checkShape(from, 'rank', rank);
   const fresh = from === undefined;
   let first = fresh ? 0 : tensorAt(from, 'parts');
+  if (!fresh && (solver === 'multiplicative' || loss === 'kullback-leibler'))
+    first = seedNewColumns(session, first, { rank, columns: data.columns });
   if (fresh && given.start === 'nndsvd')
     first = await sections(session, data, { rank, seed, partitions });
   const isUsual = request.tolerance === undefined && loss === 'frobenius';

@@ -230,8 +230,8 @@ async function train(kind: Kind, session: Session, request: Request): Promise<Le
   const { data } = request;
   const { tolerance = defaultTolerance, passes: most = passesMax } = request;
   const { from } = request;
-  // A path starts from 0, so a warm start needs a single λ: the usual one.
-  const given = from === undefined ? withFolds(request.options, data) : request.options;
+  // Also in a warm start: with few rows the usual single λ is far worse than the one that folds choose.
+  const given = withFolds(request.options, data);
   const asked = solverOptions(given, { tolerance, passes: most });
   checkOptions(kind, asked, data);
   const options = {
@@ -239,7 +239,8 @@ async function train(kind: Kind, session: Session, request: Request): Promise<Le
     alpha: await balanced(session, data, asked),
     ...(from !== undefined && { from: tensorAt(from, 'weights') }),
   };
-  if (from !== undefined && options.path > 0) session.warn(pathBeginsAnew);
+  const hasPath = request.options.path > 0 || request.options.folds > 0;
+  if (from !== undefined && hasPath) session.warn(pathBeginsAnew);
   const isIndependent = given.updates === 'independent';
   if (isIndependent) refuseWeights(data);
   const solveHere = lambdaBy(given, data) === 'errors' ? solveByErrors : solveJointly;

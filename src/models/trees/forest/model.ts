@@ -159,6 +159,17 @@ async function findShape(
   return best.shape;
 }
 
+/** The number of trees after the training. `--trees` includes those of a warm start's model, `before`. */
+function countTrees(
+  session: Session,
+  { before, trees, passes }: Readonly<Record<'before' | 'trees' | 'passes', number>>,
+): number {
+  if (before < trees) return Math.min(trees, before + passes);
+  const what = `the model has ${before} trees already, so it learns nothing from these rows`;
+  session.warn(`${what}: use --trees ${2 * before} to add as many`);
+  return before;
+}
+
 export const randomForest = defineModel({
   name: 'random-forest',
   summary: 'a class or a number, by many trees that vote',
@@ -211,7 +222,7 @@ export const randomForest = defineModel({
     const share = isNumber ? columns.length / 3 : Math.floor(Math.sqrt(columns.length));
     const first = firstTrees(from);
     const before = first?.trees ?? 0;
-    const most = Math.max(before, Math.min(given.trees, before + passes));
+    const most = countTrees(session, { before, trees: given.trees, passes });
     const facts = { task, features: data.columns, link: 'votes', offset: 0 } as const;
     const options: GrowOptions = {
       ...binned,
