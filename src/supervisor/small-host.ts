@@ -17,10 +17,10 @@ import { loadUserKernels } from './user-kernels.ts';
 export function openSmallHost(
   { threads, variant }: HostOptions,
   memory = createMemory(limits.memoryBytes),
+  module = compileKernels(variant),
 ): JobHost {
   const layout = planLayout(threads + 2, memory.buffer.byteLength);
   const arena = openArena(memory, layout, true);
-  const module = compileKernels(variant);
   const control = openControl(arena, threads);
   const ending = new Ending(control);
   const errands = errandsHere(arena, module);

@@ -1,0 +1,79 @@
+// Cells of the table that do not hold. Patterns match a cell's name, `MODEL TASK LAYOUT OPTIONS: PROPERTY`.
+type Entry = { readonly cells: RegExp; readonly reason: string };
+
+export const isListed = (entries: readonly Entry[], name: string): boolean =>
+  entries.some(({ cells }) => cells.test(name));
+
+/** Properties that a model cannot have, for a mathematical reason or by design. These cells do not run. */
+export const exemptions: readonly Entry[] = [
+  {
+    cells: /--no-intercept.*: (labels|column) \+/,
+    reason: 'without an intercept the model passes through the origin',
+  },
+  {
+    cells: /--loss (poisson|gamma|tweedie).*: labels \+/,
+    reason: 'a log link models ratios of labels, which an offset changes',
+  },
+  {
+    cells: /^(nmf|sparse-coding) .*: column \+/,
+    reason: 'a row is a sum of parts without a constant term',
+  },
+  {
+    cells: /^mf .*--implicit.*: labels \+/,
+    reason: 'the labels are counts, and a missing pair counts 0',
+  },
+  {
+    cells: /^lda .*--parallel server: the options/,
+    reason: 'the option is kept for the command lines of earlier releases',
+  },
+  {
+    cells: /^(dnn|random-forest) .*: several targets/,
+    reason: 'one network, or one set of trees, learns all targets together',
+  },
+  {
+    cells: /^mf .*--no-bias.*: labels \+/,
+    reason: 'without biases a rating is a product of factors',
+  },
+  {
+    cells: /^mf .*: training leaves the loaded rows/,
+    reason:
+      'ratings are renumbered in place to save a copy; they have no folds and no second target',
+  },
+  {
+    cells: /^neighbours .*: weight 2/,
+    reason: 'a row of weight 2 has two votes, but is one of the k neighbours',
+  },
+  {
+    cells: /^mlr .*--solver sgd.*: weight 2/,
+    reason: 'SGD makes a fixed number of passes, and repeated rows give a pass more steps',
+  },
+  {
+    cells: /^nmf .*--lambda.*: weights ×/,
+    reason: 'a given λ is relative to the weighted sum of errors',
+  },
+];
+
+/** Combinations that a model refuses by design. These cells run, and must end with ERR_CONFIG. */
+export const refusals: readonly Entry[] = [
+  {
+    cells: /(--updates independent|--method ascent).*: (the )?weight/,
+    reason: 'these solvers take no sample weights; the default solvers do',
+  },
+  {
+    cells: /(--method ascent|--kernel rbf).*: (hosts [23]|.* three hosts)/,
+    reason: 'these solvers need all rows on one host',
+  },
+  {
+    cells:
+      /^((lasso|elastic-net|svr) .*--interval|elastic-net .*--loss .*--folds|[cd]nn .*--stop-by).*: (hosts [23]|.* three hosts)/,
+    reason: 'the held-out rows must be on one host',
+  },
+  {
+    cells: /^boosting .*: warm start with more classes/,
+    reason: 'the trees have no score for a new class',
+  },
+  {
+    cells: /--kernel rbf.*: .*warm ?start/i,
+    reason: 'the weights belong to landmarks, which are rows of the first training',
+  },
+];

@@ -1,0 +1,87 @@
+// The table of invariances: variants (variants.ts) × properties (the test files of this folder).
+//
+//   npm test -- --only invariance                              every model × property once, and a seeded sample
+//   npm test -- --only invariance --all                        every cell
+//   INVARIANCE='^svr .*: weight' npm test -- --only invariance   every cell whose name matches
+//
+// A cell is named `MODEL TASK LAYOUT OPTIONS: PROPERTY`. exemptions.ts lists the cells that cannot hold, and
+// known-failures.ts those that do not hold yet.
+import { createHash } from 'node:crypto';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { all } from '../../helpers/long.ts';
+import { exemptions, isListed, refusals } from './exemptions.ts';
+import { knownFailures } from './known-failures.ts';
+import { variants, type Variant } from './variants.ts';
+
+export type Property = {
+  readonly name: string;
+  /** False if the variant lacks what the property is about, such as weights or a label. Default: true. */
+  applies?(variant: Variant): boolean;
+  check(variant: Variant): Promise<void>;
+};
+
+export type Cell = { readonly name: string; readonly variant: Variant; check(): Promise<void> };
+
+const selection = process.env['INVARIANCE'];
+
+/** Share of the other cells that `npm test` runs. */
+const sampleShare = 0.02;
+
+/** Cells that have found a fault which no other test shows. They always run. */
+const pinnedCells = [
+  'boosting regression table --loss poisson: labels × 1e-7',
+  'elastic-net regression sparse: warm start with another order',
+  'mf regression ratings --solver als --no-continuation: hosts 1, threads 1, disk, warmStart',
+  'nmf unsupervised table --loss kullback-leibler: warm start with more categories',
+];
+
+/** A number in [0, 1) that depends on the name alone, so that a new cell does not change the sample of the others. */
+const hashName = (name: string) =>
+  createHash('sha1').update(name).digest().readUInt32BE() / 2 ** 32;
+
+const isExempt = ({ name }: Cell) => isListed(exemptions, name);
+
+async function assertRefused(cell: Cell): Promise<void> {
+  const code = await cell.check().then(
+    () => 'no error',
+    (error: { code?: string }) => error.code,
+  );
+  assert.is(code, 'ERR_CONFIG', 'the cell is listed in refusals');
+}
+
+async function assertFails(cell: Cell): Promise<void> {
+  const hasFailed = await cell.check().then(
+    () => false,
+    () => true,
+  );
+  assert.ok(hasFailed, 'the cell holds now: remove it from knownFailures');
+}
+
+/** Registers the cells of one property as tests. The first cell of each model always runs. */
+export function registerCells(cells: readonly Cell[]): void {
+  const held = cells.filter((cell) => !isExempt(cell));
+  for (const cell of held) {
+    const { name, variant } = cell;
+    const isFirst = held.find((other) => other.variant.model === variant.model) === cell;
+    const isSampled = all || isFirst || pinnedCells.includes(name) || hashName(name) < sampleShare;
+    if (selection === undefined ? !isSampled : !new RegExp(selection).test(name)) continue;
+    const isKnown = knownFailures.some((failure) => failure.cells.includes(name));
+    if (isListed(refusals, name)) test(name, () => assertRefused(cell));
+    else test(name, () => (isKnown ? assertFails(cell) : cell.check()));
+  }
+}
+
+export function registerProperties(properties: readonly Property[]): void {
+  for (const property of properties) {
+    const cells = variants
+      .filter((variant) => property.applies?.(variant) ?? true)
+      .map((variant) => ({
+        name: `${variant.name}: ${property.name}`,
+        variant,
+        check: () => property.check(variant),
+      }));
+    registerCells(cells);
+    test(`${property.name}: applies to some model`, () => assert.ok(cells.length > 0));
+  }
+}

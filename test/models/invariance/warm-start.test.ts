@@ -1,0 +1,137 @@
+// A model is updated with a later batch that has other categories, words, users, items or classes.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { drawRows, drawTestRows, drawTrainingRows, sortRows, type Row } from './datasets.ts';
+import { fit, formatWarmStart, predict, takesWarmStart } from './jobs.ts';
+import { registerProperties, type Property } from './table.ts';
+import { assertAsGood, assertIdentical, estimateError, measureLoss } from './tolerances.ts';
+import { hasOption, isImplicit, predictsCodes, variants, type Variant } from './variants.ts';
+
+type Batch = {
+  readonly name: string;
+  applies(variant: Variant): boolean;
+  draw(variant: Variant, seed: number): readonly Row[];
+};
+
+const hasGroups = ({ layout }: Variant) => layout !== 'images';
+const hasClasses = ({ task }: Variant) => task === 'multiclass';
+const reverseColumns = (row: Row): Row => Object.fromEntries(Object.entries(row).reverse());
+
+const batches: readonly Batch[] = [
+  {
+    name: 'fewer categories',
+    applies: hasGroups,
+    draw: (variant, seed) => drawRows(variant, { seed, groups: [2, 3] }),
+  },
+  {
+    name: 'more categories',
+    applies: hasGroups,
+    draw: (variant, seed) => drawRows(variant, { seed, groups: [0, 1, 2, 3] }),
+  },
+  {
+    name: 'another order',
+    applies: () => true,
+    draw: (variant, seed) => drawRows(variant, { seed, groups: [3, 1, 2] }).map(reverseColumns),
+  },
+  {
+    name: 'fewer classes',
+    applies: hasClasses,
+    draw: (variant, seed) => drawRows(variant, { seed }).filter(({ y }) => y !== 'large'),
+  },
+  {
+    name: 'more classes',
+    applies: hasClasses,
+    draw: (variant, seed) => drawRows(variant, { seed, newClass: true }),
+  },
+];
+
+async function update(variant: Variant, rows: readonly Row[], options = '') {
+  const first = await fit(variant, { rows: drawTrainingRows(variant) });
+  const updated = await fit(variant, {
+    rows,
+    options: `${formatWarmStart(first)} ${options}`,
+  });
+  return { first, updated };
+}
+
+/**
+ * An update lies between the first model and a new model of the batch. On the batch's kind of rows it must be as good
+ * as one of them. If the batch has something that the first model lacks, it must be nearer to the new model.
+ */
+const createUpdateProperty = ({ name, applies, draw }: Batch): Property => ({
+  name: `warm start with ${name}`,
+  applies: (variant) => takesWarmStart(variant) && applies(variant),
+  async check(variant) {
+    const [rows, testRows] = [draw(variant, 3), draw(variant, 4)];
+    const { first, updated } = await update(variant, rows);
+    const [before, after] = [
+      await measureLoss(first, testRows),
+      await measureLoss(updated, testRows),
+    ];
+    const anew = async () => measureLoss(await fit(variant, { rows }), testRows);
+    const bound = name.startsWith('more') ? (before + (await anew())) / 2 : before;
+    if (after <= bound + estimateError(variant, bound, testRows.length)) return;
+    await assertAsGood(updated, { rows, test: testRows });
+  },
+});
+
+/** The smallest step that a model accepts changes no prediction for the first model's kind of rows. */
+const createZeroStepProperty = ({ name, applies, draw }: Batch): Property => ({
+  name: `a step of size zero with ${name}`,
+  applies: (variant) => takesWarmStart(variant) && applies(variant) && hasStepSize(variant),
+  async check(variant) {
+    const { first, updated } = await update(variant, draw(variant, 3), '--learning-rate 1e-12');
+    const testRows = drawTestRows(variant);
+    assertIdentical(
+      await predict(updated, testRows),
+      await predict(first, testRows),
+      'after the step',
+    );
+  },
+});
+
+/** A model with several solvers has a learning rate only for SGD. */
+function hasStepSize(variant: Variant): boolean {
+  const usual = variant.model.options.find(({ name }) => name === 'solver')?.default ?? 'sgd';
+  const solver = /--solver (\S+)/.exec(variant.options)?.[1] ?? usual;
+  return hasOption(variant, 'learning-rate') && solver === 'sgd' && !isImplicit(variant);
+}
+
+registerProperties([
+  ...batches.map(createUpdateProperty),
+  // A new class takes probability from the others.
+  ...batches.filter(({ name }) => name !== 'more classes').map(createZeroStepProperty),
+  {
+    // A new model of the batch knows nothing of the absent group. The updated one must be nearer to the first model.
+    name: 'warm start keeps what the batch lacks',
+    applies: (variant) =>
+      takesWarmStart(variant) &&
+      hasGroups(variant) &&
+      (variant.layout === 'corpus' || !predictsCodes(variant)),
+    async check(variant) {
+      const rows = drawRows(variant, { seed: 3, groups: [2, 3] });
+      const absent = sortRows(drawRows(variant, { seed: 4, groups: [1] }));
+      const { first, updated } = await update(variant, rows);
+      const [before, after] = [
+        await measureLoss(first, absent),
+        await measureLoss(updated, absent),
+      ];
+      const anew = await measureLoss(await fit(variant, { rows }), absent);
+      const bound = Math.max(before, (before + anew) / 2);
+      const text = `the loss on absent categories was ${before}, and is ${after}; a new model has ${anew}`;
+      assert.ok(after <= bound + estimateError(variant, bound, absent.length), text);
+    },
+  },
+]);
+
+test('a forest that has all its trees says that it ignores the batch', async () => {
+  const forest = variants.find(({ model }) => model.name === 'random-forest')!;
+  const rows = drawRows(forest, { seed: 3 });
+  const countWarnings = async (options: string) => {
+    const { warnings = [] } = (await update(forest, rows, options)).updated;
+    return warnings.filter((text) => text.includes('--trees 40')).length;
+  };
+  assert.equal([await countWarnings('--trees 20'), await countWarnings('--trees 21')], [1, 0]);
+});
+
+test.run();

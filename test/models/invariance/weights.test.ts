@@ -1,0 +1,99 @@
+// A sample weight counts rows, and is nothing else.
+import { test } from 'uvu';
+import { drawRows, drawTestRows, drawTrainingRows, weightsOption, type Row } from './datasets.ts';
+import { evaluate, fit, predict } from './jobs.ts';
+import { registerProperties } from './table.ts';
+import {
+  assertAsGood,
+  assertEquivalent,
+  assertIdentical,
+  assertSameMetrics,
+} from './tolerances.ts';
+import { hasOption, type Variant } from './variants.ts';
+
+const applies = (variant: Variant) => hasOption(variant, 'weights');
+
+/** Weights of 1 and 2 that tell the label, so that a model would gain from learning from them. */
+function addWeights(rows: readonly Row[], factor = 1): readonly Row[] {
+  const isHeavy = ({ y, a }: Row) => (typeof y === 'string' ? y === 'large' : Number(y ?? a) > 10);
+  return rows.map((row, i) => ({ ...row, w: factor * (isHeavy(row) || i % 7 === 0 ? 2 : 1) }));
+}
+
+const fitWeighted = (variant: Variant, rows: readonly Row[]) =>
+  fit(variant, { rows, options: weightsOption(variant) });
+
+/** Puts a row of weight 0 after every third row. Its label is wrong, and a feature is off by `size`. */
+function addWeightlessRows(variant: Variant, rows: readonly Row[], size: number): readonly Row[] {
+  const others = drawRows(variant, { seed: size });
+  return rows.flatMap((row, i) => {
+    if (i % 3 !== 0) return [row];
+    const { y, b } = others[i]!;
+    const isNumber = typeof y === 'number' && variant.task === 'regression';
+    const label = y !== undefined && { y: isNumber ? y + size : y };
+    return [row, { ...row, ...label, b: Number(b) + size, w: 0 }];
+  });
+}
+
+registerProperties([
+  {
+    name: 'the weight column is not a feature',
+    applies,
+    async check(variant) {
+      const model = await fitWeighted(variant, addWeights(drawTrainingRows(variant)));
+      const without = drawTestRows(variant);
+      // Equal weights, so that a weighted score is the same too.
+      const withColumn = without.map((row) => ({ ...row, w: 100 }));
+      assertIdentical(
+        await predict(model, withColumn),
+        await predict(model, without),
+        'with the column',
+      );
+      assertSameMetrics(
+        await evaluate(model, withColumn),
+        await evaluate(model, without),
+        'with the column',
+      );
+    },
+  },
+  {
+    name: 'weight 0 equals no row',
+    applies,
+    async check(variant) {
+      const [rows, testRows] = [addWeights(drawTrainingRows(variant)), drawTestRows(variant)];
+      const predictWith = async (size: number) =>
+        predict(await fitWeighted(variant, addWeightlessRows(variant, rows, size)), testRows);
+      const predictions = await predictWith(100);
+      assertIdentical(await predictWith(7), predictions, 'other rows of weight 0');
+      await assertEquivalent(variant, predictions, {
+        rows,
+        options: weightsOption(variant),
+        test: testRows,
+      });
+    },
+  },
+  {
+    name: 'weight 2 equals the row twice',
+    applies,
+    async check(variant) {
+      const [rows, testRows] = [addWeights(drawTrainingRows(variant)), drawTestRows(variant)];
+      const repeated = rows.flatMap(({ w, ...row }) => (w === 2 ? [row, row] : [row]));
+      const predictions = await predict(await fitWeighted(variant, rows), testRows);
+      await assertEquivalent(variant, predictions, { rows: repeated, test: testRows });
+    },
+  },
+  ...[1e-3, 1e3].map((factor) => ({
+    name: `weights × ${factor} give a model as good`,
+    applies,
+    async check(variant: Variant) {
+      const rows = drawTrainingRows(variant);
+      const reference = {
+        rows: addWeights(rows),
+        options: weightsOption(variant),
+        test: drawTestRows(variant),
+      };
+      await assertAsGood(await fitWeighted(variant, addWeights(rows, factor)), reference);
+    },
+  })),
+]);
+
+test.run();
