@@ -16,6 +16,7 @@ import {
   type Fit,
   type Training,
 } from './jobs.ts';
+import type { Cell } from './table.ts';
 import { assertAsGood } from './tolerances.ts';
 import type { Variant } from './variants.ts';
 
@@ -39,7 +40,7 @@ export const plainExecution: Execution = {
   sorted: false,
 };
 
-export function nameCell(variant: Variant, { threads, hosts, ...flags }: Execution): string {
+function nameCell(variant: Variant, { threads, hosts, ...flags }: Execution): string {
   const set = Object.entries(flags).flatMap(([name, isSet]) => (isSet ? [name] : []));
   return [`${variant.name}: hosts ${hosts}`, `threads ${threads}`, ...set].join(', ');
 }
@@ -103,7 +104,7 @@ function listPairs({ name, model }: Variant, execution: Execution): readonly str
 }
 
 /** Greedily picks executions for each variant until every pair that can occur is covered. */
-export function samplePairwise(variants: readonly Variant[]) {
+function samplePairwise(variants: readonly Variant[]) {
   const covered = new Set<string>();
   return variants.flatMap((variant) => {
     const prng = createPrng(63, variant.name.length);
@@ -127,3 +128,10 @@ export function samplePairwise(variants: readonly Variant[]) {
     }
   });
 }
+
+export const listPairwiseCells = (variants: readonly Variant[]): readonly Cell[] =>
+  samplePairwise(variants).map(({ variant, execution }) => ({
+    name: nameCell(variant, execution),
+    variant,
+    check: () => checkExecution(variant, execution),
+  }));

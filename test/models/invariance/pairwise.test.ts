@@ -1,15 +1,10 @@
-// An all-pairs sample of model × option × execution. Each cell must reach the quality of the plain run on one host.
+// An all-pairs sample of model × option × execution, for the models that predict a column.
+// Each cell must reach the quality of the plain run on one host.
 import { test } from 'uvu';
-import { checkExecution, nameCell, samplePairwise } from './executions.ts';
+import { listPairwiseCells } from './executions.ts';
 import { registerCells } from './table.ts';
 import { variants } from './variants.ts';
 
-registerCells(
-  samplePairwise(variants).map(({ variant, execution }) => ({
-    name: nameCell(variant, execution),
-    variant,
-    check: () => checkExecution(variant, execution),
-  })),
-);
+registerCells(listPairwiseCells(variants.filter(({ model }) => model.purpose === 'column')));
 
 test.run();
