@@ -193,6 +193,10 @@ export type Samples = LabelScaling & {
     readonly sum: number;
     /** The given weight that counts as one row; default 1. */
     readonly unit?: number;
+    /** Each row stands for a whole number of rows. */
+    readonly areWhole?: boolean;
+    /** The weights are multiplied by class weights. */
+    readonly byClass?: true;
     /** See `WeightRules`. */
     readonly legacy?: true;
   };

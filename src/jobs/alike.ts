@@ -3,6 +3,7 @@
 // --lambda gives a penalty in the columns' units.
 import type { Dataset, Samples } from '../data/dataset.ts';
 import type { Session, LooseModel } from '../models/contract/model.ts';
+import { weightOf } from '../models/contract/weighing.ts';
 import { areOfOneUnit, isOfOneScale, spreadOf, tellOfScales } from '../models/moments.ts';
 import { arePixels } from '../models/nets/pixels.ts';
 import type { TrainJob } from './job.ts';
@@ -22,7 +23,7 @@ async function isSizeTold(
   { purpose }: Trained['model'],
 ): Promise<boolean> {
   if (purpose === 'patterns') return arePixels(session, data);
-  if (data.rows >= rowsMin * data.columns) return false;
+  if (weightOf(data) >= rowsMin * data.columns) return false;
   return areOfOneUnit(data, (await spreadOf(session, data)).deviations);
 }
 

@@ -20,7 +20,7 @@ export async function withChoice(
 ): Promise<Loaded> {
   const { job, host, world, hooks, allHooks } = loaded;
   allHooks.onEndable?.((by) => host.endEarly?.(by));
-  const { task = 'auto' } = job.options;
+  const { task = 'auto', weights } = job.options;
   let coded: Promise<Read> | undefined;
   /**
    * Reads the table again for tree models, which take categories and missing cells as they are. All other models
@@ -29,7 +29,11 @@ export async function withChoice(
   const readAs = (model: Model<Samples>): Promise<Read> | Read => {
     if (model.coded !== true || request.data.schema === undefined) return loaded;
     const quiet = { ...hooks, onEvent: () => undefined };
-    const own = { job: jobWith(job, model, { task }), hooks: quiet, world };
+    const own = {
+      job: jobWith(job, model, { task, ...(weights !== undefined && { weights }) }),
+      hooks: quiet,
+      world,
+    };
     return (coded ??= readFor(host, model, own));
   };
   const chosen: Choice = await choose(openSession(host, hooks, world), {

@@ -25,6 +25,8 @@ import type { Model, Session, TrainedModel, TrainRequest } from '../models/contr
 import type { Metrics, ModelOptions } from '../models/contract/options.ts';
 import { joined } from '../base/joined.ts';
 import { joinPredictions, type Predictions } from '../models/contract/predictions.ts';
+import { countWeights } from '../models/contract/weighing.ts';
+import { resampleRows } from '../models/resample.ts';
 import { divisionOf, takePart, type Division } from '../models/subset.ts';
 import { forgetCategories, type Grouping } from './row-groups.ts';
 import { withColumns } from './saving.ts';
@@ -37,6 +39,8 @@ type Tried = Omit<Unseen, 'from' | 'files' | 'learntFrom'> & { readonly folds: n
 type Part = {
   readonly predictions: readonly Predictions[];
   readonly truth: TrueLabels;
+  /** The rows' sample weights, if they have any. */
+  readonly weights: Float64Array | undefined;
 };
 
 type Trial = {
@@ -196,7 +200,7 @@ export async function tryTraining(session: Session, trial: Trial): Promise<Tried
       return found?.map((predictions, t): Part => {
         const target = rows.targets?.[t];
         const truth = readTrueLabels(arena, target === undefined ? rows : withTarget(rows, target));
-        return { predictions, truth };
+        return { predictions, truth, weights: countWeights(arena, rows) };
       });
     });
     if (parts === undefined) return undefined;
@@ -273,5 +277,15 @@ function pointFor(parts: readonly Part[], wish: Wish): OperatingPoint {
     const rule = '--threshold and --cost need probabilities, which the model does not give';
     throw new SystemError('ERR_CONFIG', `${rule}; svm has them with --calibration-folds 5`);
   }
-  return chooseThreshold({ ...predictions, truth }, wish);
+  const weights = parts.flatMap((part) => (part.weights ? [part.weights] : []));
+  if (weights.length === 0) return chooseThreshold({ ...predictions, truth }, wish);
+  const rows = resampleRows(joined(weights, Float64Array), 10 * truth.length + 100_000);
+  const { probabilities: all, best, classes } = predictions;
+  const K = classes.length;
+  const probabilities = Float32Array.from(
+    { length: K * rows.length },
+    (_, i) => all[K * rows[Math.floor(i / K)]! + (i % K)]!,
+  );
+  const repeated = { truth: rows.map((row) => truth[row]!), best: rows.map((row) => best[row]!) };
+  return chooseThreshold({ classes, probabilities, ...repeated }, wish);
 }

@@ -3,6 +3,7 @@ import { SystemError } from '../base/errors.ts';
 import type { Dataset, Samples } from '../data/dataset.ts';
 import { withTarget } from '../data/targets.ts';
 import { wantedClass } from '../judging/wanted.ts';
+import { countWeights } from '../models/contract/weighing.ts';
 import { rowsOfClasses } from '../models/contract/label-values.ts';
 import type { TrainedModel } from '../models/contract/model.ts';
 
@@ -25,7 +26,8 @@ function checkAsked(asked: string, all: readonly Labelled[]): void {
 async function wantedOf(data: Labelled, place: Place, asked: string | undefined): Promise<Wanted> {
   const { classes } = data;
   const isKnown = asked !== undefined && classes.includes(asked);
-  const rows = isKnown || classes.length !== 2 ? [] : await rowsOfClasses(data, place);
+  const weights = 'weights' in data ? countWeights(place.arena, data as Samples) : undefined;
+  const rows = isKnown || classes.length !== 2 ? [] : await rowsOfClasses(data, place, weights);
   const wanted = isKnown ? asked : classes[wantedClass(classes, rows)];
   return wanted === undefined ? {} : { wanted };
 }

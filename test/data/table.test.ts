@@ -488,7 +488,7 @@ test('rows without a label, or left out for their gaps, have no part in the mean
 
 test('missing numbers become the mean by the weights of the rows, dense and sparse, and in later files', async () => {
   const cells = ['1,1,a', ',3,b', '5,3,a', '9,,b', '9,0,a'];
-  const towns = ['p', 'q', 'r', 's', 't', 'u'];
+  const towns = 'pqrstuvabcdefg'.split('');
   for (const wide of [false, true]) {
     const others = (i: number) => (wide ? towns.map((town) => `,${town}${i === 1 ? 0 : i}`) : []);
     const header = ['x,w,y', ...(wide ? towns.map((town) => `,${town}`) : [])].join('');

@@ -116,7 +116,7 @@ test('neighbours: a class without votes is unlikely, but possible', async () => 
   }
 });
 
-test('neighbours: a row of weight 2 has two votes, and one of weight 0 none', async () => {
+test('neighbours: a row of weight 2 is two neighbours, and one of weight 0 none', async () => {
   const rows = Array.from({ length: 40 }, (_, i) => {
     return { x: prng.uniform(), w: i % 3, y: prng.uniform() };
   });
@@ -124,9 +124,8 @@ test('neighbours: a row of weight 2 has two votes, and one of weight 0 none', as
     new Array<{ x: number; y: number }>(w).fill({ x, y }),
   );
   const own = { threads: 1, votes: 'equal' } as const;
-  // All rows vote, so that only their votes matter.
-  const weighed = { ...own, weights: 'w', neighbours: rows.filter(({ w }) => w > 0).length };
-  const plain = { ...own, neighbours: twice.length };
+  const weighed = { ...own, weights: 'w', neighbours: 5 };
+  const plain = { ...own, neighbours: 5 };
   const asked = { x: 0.4 };
   const near = (found: number, wanted: number) =>
     assert.ok(Math.abs(found - wanted) < 1e-5, `${found}, ${wanted}`);

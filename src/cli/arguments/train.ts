@@ -26,7 +26,6 @@ const dropHint = '--drop COLUMN leaves a column out';
 
 /** Reasons why some models have no --weights. */
 const withoutWeights: Readonly<Record<string, string>> = {
-  auto: 'auto compares models on unweighted rows: train the model that it finds again, with --weights',
   cnn: 'images have no columns for weights; --class-weight balanced makes classes count the same',
   dml: 'pairs of rows are compared; --similar and --dissimilar name those that count',
   corpus: 'documents have no columns for weights; those that are to count more can be repeated',

@@ -105,7 +105,8 @@ async function takeWeights(
   const { weights, unit } = await rescaleWeights(given, gather);
   const counts = isLegacy ? given : weights;
   const sum = await sumWeights(counts, gather);
-  const scale = isLegacy ? ({ unit: 1, legacy: true } as const) : { unit };
+  const areWhole = (await gather(weights.every(Number.isInteger))).every(Boolean);
+  const scale = isLegacy ? ({ legacy: true } as const) : { unit, areWhole };
   // A column that is the exposure too is read from later data.
   const isExposed = name === rowColumns?.['exposure'];
   const hasPlace = isExposed || like?.schema?.features.some((feature) => feature.name === name);

@@ -63,13 +63,17 @@ async function loadWeighted(session: Session, files: Files) {
     return undefined;
   });
   const checked = all && (await checkWeights(createContext(session), all, options));
-  if (all && checked && (checked.dropped === 0 || isLegacy)) {
+  // Rows that a table has lost with a warning, such as those without a label, may weigh 0 too.
+  const isDoubtful = probes[0].format === 'csv' && all?.warnings.length !== 0;
+  if (all && checked && ((checked.dropped === 0 && !isDoubtful) || isLegacy)) {
     return { data: all, dropped: 0, warnings: checked.warnings };
   }
   arena.release(mark);
   const { data, warnings } = await loadPositive(session, files);
   const hasNumbers =
-    checked?.rows.length === data.rows && (session.whole || session.world.size === 1);
+    checked?.rows.length === data.rows &&
+    checked.dropped > 0 &&
+    (session.whole || session.world.size === 1);
   return {
     data: { ...data, ...(hasNumbers && { rowNumbers: checked.rows }) },
     dropped: checked?.dropped ?? 0,

@@ -2,6 +2,7 @@
 import type { Samples } from '../../data/dataset.ts';
 import type { Defined } from '../contract/define.ts';
 import type { ModelOptions, OptionTable } from '../contract/options.ts';
+import { weightOf } from '../contract/weighing.ts';
 import { elasticNet } from '../linear/lasso/model.ts';
 import { logistic } from '../linear/logistic/model.ts';
 import { mlr } from '../linear/mlr/model.ts';
@@ -39,7 +40,8 @@ const scaled = (data: Samples, options: ModelOptions = {}): ModelOptions => ({
 });
 
 function linearOf(data: Samples): Candidate[] {
-  const { rows, columns, classes } = data;
+  const { columns, classes } = data;
+  const rows = weightOf(data);
   if (data.labels === 'number') {
     return [
       { model: elasticNet, options: scaled(data, { folds: 5 }) },

@@ -38,6 +38,8 @@ import {
   type Metrics,
 } from '../contract/options.ts';
 import { pickSampleRows } from '../row-sample.ts';
+import { weightsOption } from '../contract/weighing.ts';
+import { resampleSamples } from '../resample.ts';
 import { rowFacts, takeSamples } from '../subset.ts';
 import { candidatesFor, nameOf, optionsFor, type Candidate } from './candidates.ts';
 import { inOrder, secondsFor } from './trials.ts';
@@ -55,6 +57,7 @@ const table = {
     max: 100,
   }),
   by: byData(choice('metric that decides', metricNames), 'log-loss; for numbers rmse'),
+  ...weightsOption,
 };
 
 /** `data`: the rows as auto reads them. `rowsFor`: the same rows encoded for a model (trees take raw categories). */
@@ -125,7 +128,7 @@ async function scoreOn(
   const options = optionsFor(candidate, data.rows);
   const trained = await model.train(quiet, { ...request, data, test: undefined, options });
   const seconds = (performance.now() - started) / 1000;
-  const held = takeSamples(arena, all, test);
+  const held = resampleSamples(arena, takeSamples(arena, all, test));
   const { metrics } = await evaluateModel(quiet, model, trained.trained, held);
   arena.release(mark);
   return { metrics, seconds };
@@ -250,7 +253,13 @@ function check(session: Session, { data, from, options }: ChoiceRequest): void {
 async function choose(session: Session, request: ChoiceRequest): Promise<Choice> {
   const { data, seed } = request;
   check(session, request);
-  const { budget = '60s', folds: wanted, by: asked, task: kind } = valuesOf(table, request.options);
+  const {
+    budget = '60s',
+    folds: wanted,
+    by: asked,
+    task: kind,
+    weights,
+  } = valuesOf(table, request.options);
   const task = taskOf(data, kind);
   const by = asked ?? (task === 'classification' ? 'log-loss' : 'rmse');
   const most = secondsOf('budget', budget);
@@ -286,7 +295,10 @@ async function choose(session: Session, request: ChoiceRequest): Promise<Choice>
   });
   return {
     model,
-    options: optionsFor(best.candidate, rows.rows),
+    options: {
+      ...optionsFor(best.candidate, rows.rows),
+      ...(weights !== undefined && { weights }),
+    },
     data: rows,
     metrics: Object.fromEntries(held),
   };
@@ -307,6 +319,7 @@ export const auto: Chooser = {
   input: 'samples',
   labelsBy: ({ task = 'auto' }) => labelsFor(String(task)),
   options: specsOf(table),
+  weightRules: {},
   defaultPasses: "the models'",
   startsAnew: () => "auto cannot continue from a model: name that model's kind instead of auto",
   choose,

@@ -192,8 +192,8 @@ function wrapTrain<Train, Options>(
   // TypeScript cannot relate a model's options to the options that the wrappers read.
   const occurring =
     perColumn && onOccurring(keepingWeights(train as never, state), state, perColumn.keepsAll);
-  const inner = occurring ? seeing(occurring as never, { eachClass: true }) : train;
-  return weighing(inner as never, sampleWeights) as Train;
+  const weighted = weighing((occurring ?? train) as never, sampleWeights);
+  return (perColumn ? seeing(weighted as never, { eachClass: true }) : weighted) as Train;
 }
 
 /** Adds the facts about the columns of samples, and the shapes of the tensors that `state` declares. */

@@ -36,14 +36,16 @@ function numberIn(label: string): number {
 export async function rowsOfClasses(
   { classes, blocks }: Pick<Samples | Corpus, 'classes' | 'blocks'>,
   { arena, world }: { readonly arena: Arena; readonly world?: World | undefined },
+  weights?: Float64Array,
 ): Promise<readonly number[]> {
   const own = new Array<number>(classes.length).fill(0);
+  let row = 0;
   for (const block of blocks) {
     const [first, rows] = [block.target / 4, 'rows' in block ? block.rows : block.documents];
     // An index loop, because this code runs only once, and an iterator is slow until V8 has optimised it.
-    for (let at = first; at < first + rows; at++) {
+    for (let at = first; at < first + rows; at++, row++) {
       const label = arena.i32[at]!;
-      if (label >= 0) own[label]! += 1;
+      if (label >= 0) own[label]! += weights === undefined ? 1 : weights[row]!;
     }
   }
   if (world === undefined) return own;

@@ -7,6 +7,7 @@ import type { Arena } from '../../memory/arena.ts';
 import type { Train } from './learnt.ts';
 import type { Session } from './model.ts';
 import { visitHere, visitSome, type SomeRow } from './some-rows.ts';
+import { countWeights } from './weighing.ts';
 import type { Seen } from '../explain/fields.ts';
 
 /** Wider data gets no statistics: they would be the largest part of the saved model. */
@@ -18,29 +19,38 @@ type Sums = Readonly<
 >;
 
 /** Adds one row to the sums. V8 optimises a function that is called per row much sooner than one long loop. */
-function addRow(all: Sums, row: SomeRow, label: number): void {
+function addRow(all: Sums, row: SomeRow, label: number, weight: number): void {
   const { counts, sums, squares, least, most, classRows, classSums } = all;
   const { cells, from, count, scale, columns } = row;
   const isClassed = label >= 0 && label < classRows.length;
   const first = label * counts.length;
-  if (isClassed) classRows[label]! += 1;
+  if (isClassed) classRows[label]! += weight;
   for (let i = 0; i < count; i++) {
     const x = cells[from + i]! * scale;
     if (Number.isNaN(x)) continue;
     const column = columns === undefined ? i : columns[from + i]!;
-    counts[column]! += 1;
-    sums[column]! += x;
-    squares[column]! += x * x;
+    counts[column]! += weight;
+    sums[column]! += weight * x;
+    squares[column]! += weight * x * x;
     if (x < least[column]!) least[column] = x;
     if (x > most[column]!) most[column] = x;
-    if (isClassed) classSums[first + column]! += x;
+    if (isClassed) classSums[first + column]! += weight * x;
   }
 }
 
-const adding =
-  ({ i32 }: Arena, all: Sums) =>
-  (row: SomeRow) =>
-    addRow(all, row, i32[row.target]!);
+/** Adds rows to the sums. `rows` is their number so far, each counted by its weight. */
+function createAdder(arena: Arena, data: Samples, all: Sums) {
+  const weights = countWeights(arena, data);
+  const adder = {
+    rows: 0,
+    add: (row: SomeRow) => {
+      const weight = weights === undefined ? 1 : weights[row.place]!;
+      adder.rows += weight;
+      addRow(all, row, arena.i32[row.target]!, weight);
+    },
+  };
+  return adder;
+}
 
 /** Maximum number of cells sampled for the statistics. Reading them takes a few milliseconds. */
 const cellsMax = 1_000_000;
@@ -76,7 +86,7 @@ function summary(data: Samples, rows: number, of: Sums): Seen | undefined {
   const { counts, sums, squares, least, most, classRows, classSums } = of;
   if (rows === 0) return undefined;
   // The implicit zeros of sparse rows count as known values.
-  const known = (column: number) => (data.storage === 'csr' ? rows : Math.max(1, counts[column]!));
+  const known = (column: number) => (data.storage === 'csr' ? rows : counts[column]! || 1);
   const isFull = (column: number) => counts[column]! === known(column);
   const end = (x: number, column: number, pick: typeof Math.min) =>
     Number.isFinite(x) && isFull(column) ? x : pick(Number.isFinite(x) ? x : 0, 0);
@@ -103,7 +113,9 @@ function summary(data: Samples, rows: number, of: Sums): Seen | undefined {
 export function seenOf(arena: Arena, data: Samples): Seen | undefined {
   if (data.columns > columnsMax) return undefined;
   const sums = openSums(data);
-  return summary(data, visitHere(arena, data, stepOf(data), adding(arena, sums)), sums);
+  const adder = createAdder(arena, data, sums);
+  visitHere(arena, data, stepOf(data), adder.add);
+  return summary(data, adder.rows, sums);
 }
 
 /** Adds the sums of the other hosts to `own`, and returns the number of rows on all hosts. */
@@ -134,8 +146,9 @@ async function seenByAll(
 ): Promise<Seen | undefined> {
   if (data.columns > columnsMax) return undefined;
   const sums = openSums({ ...data, classes });
-  const rows = await visitSome(session, data, stepOf(data), adding(session.host.arena, sums));
-  return summary(data, await addOthers(session, rows, sums), sums);
+  const adder = createAdder(session.host.arena, data, sums);
+  await visitSome(session, data, stepOf(data), adder.add);
+  return summary(data, await addOthers(session, adder.rows, sums), sums);
 }
 
 /** Wraps `train`: adds the statistics of the data's columns to the model. `eachClass`: also for each class. */

@@ -51,9 +51,10 @@ export async function balance(
 /** The number of rows that each row of this host stands for; undefined without weights. */
 export function countWeights({ f64 }: Pick<Arena, 'f64'>, data: Samples): Float64Array | undefined {
   if (data.weights === undefined) return undefined;
-  const { at, total, sum } = data.weights;
+  const { at, total, sum, areWhole = false } = data.weights;
   const stored = f64.slice(at / 8, at / 8 + rowsHere(data));
-  return total === sum ? stored : stored.map((weight) => (weight * sum) / total);
+  const counts = total === sum ? stored : stored.map((weight) => (weight * sum) / total);
+  return areWhole ? counts.map(Math.round) : counts;
 }
 
 /** How a model takes sample weights. */
@@ -88,7 +89,8 @@ export function weighing<Options extends { readonly classWeight?: 'none' | 'bala
     if (isBalanced) await balance(session, data, weights);
     const total = scale === 'given' ? sum * unit : data.rows;
     const at = placeRowValues(arena, weights);
-    return { ...data, weights: { ...data.weights, at, total, sum, unit } };
+    const balanced = isBalanced && ({ byClass: true, areWhole: false } as const);
+    return { ...data, weights: { ...data.weights, at, total, sum, ...balanced } };
   };
   return async (session, request) => {
     const isBalanced = byClass && request.options.classWeight === 'balanced';
@@ -98,6 +100,10 @@ export function weighing<Options extends { readonly classWeight?: 'none' | 'bala
     return exposure === undefined ? learnt : { ...learnt, facts: { ...learnt.facts, exposure } };
   };
 }
+
+/** The number of rows that defaults follow: `weightOf`, except for a checkpoint of a release that did not do so. */
+export const countEffectiveRows = (data: Pick<Samples, 'rows' | 'weights'>): number =>
+  data.weights?.legacy === true ? data.rows : weightOf(data);
 
 /** The number of rows, each counted by its weight. */
 export const weightOf = ({ rows, weights }: Pick<Samples, 'rows' | 'weights'>): number =>

@@ -23,7 +23,9 @@ import { choice, flag, integer, type ValuesOf } from '../contract/options.ts';
 import type { Predictions } from '../contract/predictions.ts';
 import { bufferOf } from '../contract/run.ts';
 import type { Stored } from '../contract/stored-rules.ts';
-import { weightsOption } from '../contract/weighing.ts';
+import { countWeights, weightsOption } from '../contract/weighing.ts';
+import { upTo } from '../../data/lists.ts';
+import { limitResample, resampleRows, takeUnweighted } from '../resample.ts';
 import {
   bestOf,
   findLike,
@@ -102,12 +104,20 @@ function neighboursAxes({ facts }: TrainedModel): Axes {
 
 type Request = TrainRequest<Samples, ValuesOf<typeof options>>;
 
+/** Each row as often as it weighs, so that it is as many neighbours; undefined for fractional or too large weights. */
+function repeatRows({ host }: Session, data: Samples): Int32Array | undefined {
+  const { areWhole = false, sum = 0 } = data.weights ?? {};
+  if (!areWhole || sum > limitResample(data)) return undefined;
+  return resampleRows(countWeights(host.arena, data)!, sum);
+}
+
 /**
- * Names of the model's existing rows and of the new ones, if all have names. If rows of weight 0 are dropped from a
- * table without names, the remaining rows are named by their row numbers.
+ * Names of the model's existing rows and of the new ones, if all have names. If rows of a table without names are
+ * dropped or repeated for their weights, they are named by their row numbers.
  */
 function allNames(
   { ids, rows, rowNumbers }: Samples,
+  repeated: Int32Array | undefined,
   from: Request['from'],
 ): Pick<NeighboursFacts, 'names'> {
   const known = from === undefined ? [] : (from.facts as NeighboursFacts).names;
@@ -116,15 +126,19 @@ function allNames(
     part.rows === 1 ? [part.lines] : part.lines.split('\n'),
   );
   const hasNames = own.length === rows;
-  if (known === undefined || (!hasNames && rowNumbers === undefined)) return {};
-  const names = hasNames ? own : Array.from(rowNumbers!, (row) => String(row + 1));
+  if (known === undefined || (!hasNames && !rowNumbers && !repeated)) return {};
+  const names = Array.from(repeated ?? upTo(rows), (row) =>
+    hasNames ? own[row]! : String((rowNumbers?.[row] ?? row) + 1),
+  );
   return { names: [...known, ...names] };
 }
 
 async function keepRows(
   session: Session,
-  { data, options: given, from }: Request,
+  { data: all, options: given, from }: Request,
 ): Promise<Learnt> {
+  const repeated = repeatRows(session, all);
+  const data = repeated ? takeUnweighted(session.host.arena, all, repeated) : all;
   const task = taskOf(data, given.task);
   const { neighbours: own, votes: kind } = given;
   const asked = { choices: own === undefined ? tried : [own], votes: kind };
@@ -144,7 +158,7 @@ async function keepRows(
       ...placed.facts,
       neighbours: asked.choices[best]!,
       votes: kind,
-      ...allNames(data, from),
+      ...allNames(all, repeated, from),
     },
     passes: 1,
     objective: error,

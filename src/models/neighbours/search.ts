@@ -10,6 +10,8 @@ import type { Session, Tensor, TrainedModel } from '../contract/model.ts';
 import { bufferBytes, type Sketched } from '../contract/needs.ts';
 import type { Metrics } from '../contract/options.ts';
 import type { Beside } from '../contract/predictions.ts';
+import { countWeights } from '../contract/weighing.ts';
+import { resampleRows } from '../resample.ts';
 import { placed } from '../contract/row-columns.ts';
 import { bufferOf, cellsOf, entriesOf, runHere, sumsBytes } from '../contract/run.ts';
 import type { Arena } from '../../memory/arena.ts';
@@ -254,9 +256,11 @@ export async function judge(
   { choices, votes }: Choices,
 ): Promise<readonly Metrics[]> {
   const { arena } = session.host;
-  const count = Math.min(data.rows, judgesMax);
-  const rows = pickSampleRows(arena, data, count);
-  const own = arena.allocate(count * 4);
+  const weights = countWeights(arena, data);
+  const rows = weights
+    ? resampleRows(weights, judgesMax)
+    : pickSampleRows(arena, data, Math.min(data.rows, judgesMax));
+  const own = arena.allocate(rows.byteLength);
   arena.i32.set(
     rows.map((row) => before + row),
     own / 4,

@@ -18,8 +18,13 @@ import { bufferBytes, type Sketched } from '../contract/needs.ts';
 import { bufferOf, runHere } from '../contract/run.ts';
 import { onEveryPartition } from '../phases.ts';
 import { openRowsAt } from '../../data/rows/directory.ts';
+import type { Arena } from '../../memory/arena.ts';
+import { countRepeatedRows, getResamplingWeights, resampleRows } from '../resample.ts';
 import { call } from '../call.ts';
 import { partitionRows, storageCode } from '../rows.ts';
+
+/** `count` row indices (i32) at `at`, evenly spaced among `rows` rows, in which each is repeated by its weight. */
+type Resampled = Readonly<Record<'at' | 'count' | 'rows', number>>;
 
 type Options = {
   /** Number of columns that are interleaved in memory: see assembly/trees/bins.ts. */
@@ -32,6 +37,8 @@ type Options = {
   readonly rowWeights: number;
   /** The cuts are computed from the first `known` rows only. */
   readonly known: number;
+  /** With sample weights: the rows that the cuts are computed from. */
+  readonly resampled?: Resampled | undefined;
   /** True to store the binned rows as lists of entries. */
   readonly sparse: boolean;
 };
@@ -73,18 +80,40 @@ function eachSampled(
   }
 }
 
+/** Like `eachSampled`, for resampled rows. They are never spilled. */
+function eachResampled(
+  ctx: Context,
+  { at, count }: Resampled,
+  look: (range: Range, directory: number) => void,
+): void {
+  const { i32, allocate } = ctx.arena;
+  const [all, chunk] = [ctx.buffer('directory') / 4, allocate(chunkRows * 16)];
+  for (let first = 0; first < count; first += chunkRows) {
+    ctx.poll();
+    const rows = i32.subarray(at / 4 + first, at / 4 + Math.min(count, first + chunkRows));
+    rows.forEach((row, i) => i32.copyWithin(chunk / 4 + 4 * i, all + 4 * row, all + 4 * row + 4));
+    look({ first: 0, last: rows.length }, chunk);
+  }
+}
+
 function cutColumns(ctx: Context, { first, last }: Range): void {
   const { arena, kernels, options } = ctx;
   const data = { ...(ctx.data as Samples), rows: options.known };
-  const sample = sampleOf(data);
+  const { resampled } = options;
+  const sample = resampled?.count ?? sampleOf(data);
+  const visit = (look: (range: Range, directory: number) => void) =>
+    resampled
+      ? eachResampled(ctx, resampled, look)
+      : eachSampled(ctx, { rows: data.rows, sample }, look);
+  const binsMax = binsMost({ ...data, rows: resampled?.rows ?? data.rows });
   const count = last - first;
   const ends = arena.allocate(count * 4);
   const cells = arena.i32.subarray(ends / 4, ends / 4 + count);
   const look = (values: number) =>
-    eachSampled(ctx, { rows: data.rows, sample }, (own, directory) => {
+    visit((own, directory) => {
       call(ctx, 'trees_values', {
         storage: storageCode[data.storage],
-        n: data.rows,
+        n: resampled ? sample : data.rows,
         sample,
         from: own.first,
         to: own.last,
@@ -115,7 +144,7 @@ function cutColumns(ctx: Context, { first, last }: Range): void {
     const column = first + i;
     const at = values + (cells[i]! - own) * 4;
     const cuts = ctx.buffer('cuts') + column * cutBytes;
-    const bins = kernels.trees_cuts(own, at, sample - own, binsMost(data), cuts, work);
+    const bins = kernels.trees_cuts(own, at, sample - own, binsMax, cuts, work);
     const codes = categories.get(column);
     kinds[column] = codes === undefined ? bins : -Math.max(codes, bins);
   });
@@ -229,7 +258,21 @@ export const binnedBytes = (sketched: Sketched, sparse = false): number =>
 /** Addresses of the binned rows. */
 export type Binned = Awaited<ReturnType<typeof binRows>>;
 
-export async function binRows(session: Session, data: Samples, options: Options) {
+function resample(arena: Arena, data: Samples, known: number): Resampled | undefined {
+  const weights = getResamplingWeights(arena, data)?.subarray(0, known);
+  if (weights === undefined) return undefined;
+  const rows = countRepeatedRows(weights);
+  const sample = resampleRows(
+    weights,
+    sampleOf({ ...data, rows, nonzeros: (data.nonzeros * rows) / data.rows }),
+  );
+  const at = arena.allocate(sample.byteLength);
+  arena.i32.set(sample, at / 4);
+  return { at, count: sample.length, rows };
+}
+
+export async function binRows(session: Session, data: Samples, given: Options) {
+  const options = { ...given, resampled: resample(session.host.arena, data, given.known) };
   const run = await runHere(session, treesBins, { data, options });
   const at = (name: string) => bufferOf(run, name);
   return {

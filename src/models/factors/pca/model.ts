@@ -170,6 +170,9 @@ async function train(session: Session, request: Request): Promise<Learnt> {
   const first = from === undefined ? 0 : tensorAt(from, 'components');
   const search = { first, ...limits, seed, partitions, ...places };
   const rest = (data.rows - 1) / data.rows;
+  // The variances of the search are divided by rows − 1, but whole weights count rows too.
+  const counted = data.weights?.areWhole === true ? data.weights.sum : data.rows;
+  const correction = counted === data.rows ? 1 : (rest * counted) / (counted - 1);
   const { done, gap, count, variances } = isShare
     ? await findShare(session, data, { ...search, share: wanted, total: total / rest })
     : await findDirections(session, data, { ...search, components: asked });
@@ -177,10 +180,16 @@ async function train(session: Session, request: Request): Promise<Learnt> {
   const kept = rest * variances.reduce((sum, x) => sum + x, 0);
   const shares = variances.map((variance) => (total > 0 ? (rest * variance) / total : 0));
   const vectors = session.host.arena.f32.subarray(bufferOf(done, 'vectors') / 4);
+  const corrected = variances.map((variance) => correction * variance);
   const isPrecise = total - kept > 1000 * varianceError * total;
   return {
     run: done,
-    facts: { components, variances, shares, ...(given.whiten && whitenFacts(variances)) },
+    facts: {
+      components,
+      variances: corrected,
+      shares,
+      ...(given.whiten && whitenFacts(corrected)),
+    },
     tensors: {
       components: bufferOf(done, 'vectors'),
       means: places.means,

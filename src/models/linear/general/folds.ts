@@ -1,11 +1,12 @@
 // Cross-validation of elastic-net with losses other than the squared one. It chooses λ, as a share of λmax, by the
 // mean loss on the held-out rows.
 import type { Samples } from '../../../data/dataset.ts';
-import { judgeLoss, type NumberLoss } from '../../../judging/losses.ts';
+import { lossOfNumber, type NumberLoss } from '../../../judging/losses.ts';
 import { crossSplits } from '../../../judging/splits.ts';
 import type { Learnt, Train } from '../../contract/learnt.ts';
 import type { Session, TrainRequest } from '../../contract/model.ts';
 import type { PathPoint, ValuesOf } from '../../contract/options.ts';
+import { countWeights } from '../../contract/weighing.ts';
 import type { elasticNetOptions } from '../lasso/options.ts';
 import { checkParts, tryPart, type Tried } from '../shared/parts.ts';
 
@@ -39,6 +40,16 @@ function judged(ratio: number, losses: readonly number[]): Judged {
   return { ratio, error, standardError: Math.sqrt(variance / losses.length) };
 }
 
+/** The mean loss of the held-out rows. `weightAt`: the weight of each of them. */
+function averageLoss(loss: NumberLoss, { truth, found }: Tried, weightAt: (i: number) => number) {
+  let [sum, total] = [0, 0];
+  found.values.forEach((predicted, i) => {
+    sum += weightAt(i) * lossOfNumber(loss, truth[i]!, predicted);
+    total += weightAt(i);
+  });
+  return sum / total;
+}
+
 /** Trains with the λ that cross-validation chooses. */
 export async function trainByFolds(
   session: Session,
@@ -49,13 +60,13 @@ export async function trainByFolds(
   const { folds, oneStandardError } = options;
   checkParts(session, data, `--folds with --loss ${options.loss}`);
   const splits = crossSplits({ rows: data.rows }, { folds, seed });
+  const weights = countWeights(session.host.arena, data);
   const found: Judged[] = [];
   for (const ratio of ratiosOf(options)) {
     const asked = { request: { ...request, options: single(options, ratio) }, train };
     const losses: number[] = [];
     for (const split of splits) {
-      const use = ({ truth, found: { values, exposures } }: Tried) =>
-        judgeLoss(loss, truth, { predicted: values, exposures }).value;
+      const use = (tried: Tried) => averageLoss(loss, tried, (i) => weights?.[split.held[i]!] ?? 1);
       losses.push(await tryPart(session, asked, { split, use }));
     }
     found.push(judged(ratio, losses));

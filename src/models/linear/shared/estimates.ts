@@ -10,6 +10,7 @@ import { visitSome } from '../../contract/some-rows.ts';
 import { rowsHere } from '../../rows.ts';
 import { shownAs } from '../../explain/units.ts';
 import { explained, lineOfNumber, linesOfClasses, scoresOf, type Lines } from './lines.ts';
+import { countWeights, weightOf } from '../../contract/weighing.ts';
 import {
   addMoments,
   covariancesOf,
@@ -27,7 +28,7 @@ const rowsMax = 5_000;
 const rowsForColumn = 10;
 
 /** Dense copies of the sampled rows. */
-type Kept = Readonly<Record<'cells' | 'targets' | 'weights' | 'offsets', Float64Array>>;
+type Kept = Readonly<Record<'cells' | 'targets' | 'weights' | 'counts' | 'offsets', Float64Array>>;
 
 /** Two classes need only one output: the second class. */
 const outputsOf = ({ classes }: Samples) => (classes.length > 2 ? classes.length : 1);
@@ -50,8 +51,10 @@ async function keepRows(session: Session, data: Samples, step: number): Promise<
     cells: new Float64Array(most * columns),
     targets: new Float64Array(most),
     weights: new Float64Array(most).fill(1),
+    counts: new Float64Array(most).fill(1),
     offsets: new Float64Array(most),
   };
+  const counts = weights?.byClass ? undefined : countWeights(session.host.arena, data);
   let n = 0;
   const rows = await visitSome(session, data, step, ({ place, target, ...row }) => {
     for (let i = 0; i < row.count; i++) {
@@ -60,6 +63,7 @@ async function keepRows(session: Session, data: Samples, step: number): Promise<
     }
     kept.targets[n] = labels === 'number' ? f32[target]! : i32[target]!;
     if (weights !== undefined) kept.weights[n] = f64[weights.at / 8 + place]!;
+    if (counts !== undefined) kept.counts[n] = counts[place]!;
     if (offsets !== undefined) kept.offsets[n] = f64[offsets / 8 + place]!;
     n += 1;
   });
@@ -85,8 +89,9 @@ function addRows(
     lines,
     columns,
     loss,
-  }: { lines: Lines; columns: readonly number[]; loss: NumberLoss | undefined },
-  { cells, targets, weights, offsets }: Kept,
+    areWhole,
+  }: { lines: Lines; columns: readonly number[]; loss: NumberLoss | undefined; areWhole: boolean },
+  { cells, targets, weights, counts, offsets }: Kept,
   all: readonly Sums[],
 ): void {
   // The last column belongs to the intercept.
@@ -96,7 +101,9 @@ function addRows(
     const own = cells.subarray(row * width, (row + 1) * width);
     const scores = scoresOf(lines, own);
     for (let i = 0; i < columns.length; i++) x[i] = own[columns[i]!]!;
-    const weight = weights[row]!;
+    const [weight, count] = [weights[row]!, counts[row]!];
+    // Whole weights are frequencies, of rows with independent errors. Others are sampling weights.
+    const share = areWhole ? weight / Math.sqrt(count) : weight;
     for (const [k, sums] of all.entries()) {
       const one = all.length === 1 ? 1 : k;
       const score = explained(scores, one);
@@ -104,9 +111,9 @@ function addRows(
         lines.outputs > 1
           ? slopesOfClass(score, target === one)
           : slopesOfNumber(loss, target, score + offsets[row]!);
-      addMoments(sums, x, { slope: weight * slope, bend: weight * bend });
-      sums.predicted += shownAs(lines.unit, score);
-      sums.rows += 1;
+      addMoments(sums, x, { slope: share * slope, bend: weight * bend });
+      sums.predicted += count * shownAs(lines.unit, score);
+      sums.rows += count;
     }
   }
 }
@@ -134,7 +141,9 @@ const rounded = (x: number) => Number(x.toPrecision(4));
 function estimateOf(sums: Sums, data: Samples, columns: readonly number[]): Estimate {
   const covariances = covariancesOf(sums);
   // Scale the variances from the sample to all rows, and correct for the degrees of freedom.
-  const factor = (sums.rows / data.rows) * (data.rows / (data.rows - columns.length - 1));
+  const all = data.weights?.byClass ? data.rows : weightOf(data);
+  const rows = data.weights?.areWhole ? all : data.rows;
+  const factor = (sums.rows / all) * (rows / (rows - columns.length - 1));
   const errors = new Array<number>(data.columns).fill(0);
   const put = (column: number, error: number) => {
     errors[column] = rounded(Math.sqrt(factor) * error);
@@ -174,7 +183,16 @@ export function estimating<Values>(
     const all = Array.from({ length: outputsOf(data) }, (): Sums => {
       return { ...openMoments(columns.length + 1), predicted: 0, rows: 0 };
     });
-    addRows({ lines, columns, loss: learnt.facts['loss'] as NumberLoss | undefined }, kept, all);
+    addRows(
+      {
+        lines,
+        columns,
+        loss: learnt.facts['loss'] as NumberLoss | undefined,
+        areWhole: data.weights?.areWhole === true,
+      },
+      kept,
+      all,
+    );
     await addOthers(session, all);
     const estimates = all.map((sums) => estimateOf(sums, data, columns));
     // A training that diverged has no estimates: its scores are not finite.

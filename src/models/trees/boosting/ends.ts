@@ -1,6 +1,7 @@
 // Trains the ends of a prediction interval (../interval.ts): trees for a low and a high quantile. Held-out rows are
 // used for early stopping. They also determine how far both ends must move outwards to reach the requested
 // coverage (conformalized quantile regression, Romano, Patterson and Candès 2019).
+import { sortWeighted } from '../../../base/weighted-quantile.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import { truthOf } from '../../contract/evaluate.ts';
 import { heldLimit, isHeldOut } from '../../contract/held-out.ts';
@@ -38,13 +39,13 @@ async function missingWidth(
   const said: Float64Array[] = [];
   for (const end of ends) said.push((await numbersAt(session, modelOf(end), data)).slice());
   arena.release(mark);
-  const beyond = Array.from(truthOf(arena, data)).flatMap((y, row) => {
-    if (!isHeldOut(seed, row, limit) || arena.f32[options.weights / 4 + row] === 0) return [];
-    return [Math.max(said[0]![row]! - y, y - said[1]![row]!)];
-  });
-  beyond.sort((a, b) => a - b);
-  const place = Math.ceil((percent / 100) * (beyond.length + 1)) - 1;
-  return beyond[Math.min(place, beyond.length - 1)] ?? 0;
+  const labels = truthOf(arena, data);
+  const rows = Array.from(labels.keys()).filter((row) => isHeldOut(seed, row, limit));
+  const beyond = sortWeighted(
+    rows.map((row) => Math.max(said[0]![row]! - labels[row]!, labels[row]! - said[1]![row]!)),
+    rows.map((row) => arena.f32[options.weights / 4 + row]!),
+  );
+  return beyond.at(Math.ceil((percent / 100) * (beyond.count + 1)) - 1) || 0;
 }
 
 export async function growEnds(

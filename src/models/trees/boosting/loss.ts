@@ -3,6 +3,7 @@ import { refuse } from '../../../base/errors.ts';
 import type { Samples } from '../../../data/dataset.ts';
 import type { NumberLoss } from '../../../judging/losses.ts';
 import type { Arena } from '../../../memory/arena.ts';
+import { getResamplingWeights, limitResample, resampleRows } from '../../resample.ts';
 import { truthOf } from '../../contract/evaluate.ts';
 import {
   checkExposure,
@@ -119,9 +120,14 @@ function lossOfMean(labels: Int32Array | Float32Array, link: TreesFacts['link'] 
   return { kind: 'tweedie', shape: power, curvature: mean ** (2 - power) };
 }
 
-/** Labels of the rows whose weight is above 0. `weights`: address of the row weights, f32. */
-export const weighingLabels = (arena: Arena, data: Samples, weights: number) =>
-  truthOf(arena, data).filter((_: number, row: number) => arena.f32[weights / 4 + row]! > 0);
+/** Labels of the rows, repeated by their weights. `weights`: address of the row weights, f32. */
+export function weighingLabels(arena: Arena, data: Samples, weights: number) {
+  const labels = truthOf(arena, data);
+  const counts = getResamplingWeights(arena, data);
+  if (counts === undefined)
+    return labels.filter((_: number, row: number) => arena.f32[weights / 4 + row]! > 0);
+  return Float32Array.from(resampleRows(counts, limitResample(data)), (row) => labels[row]!);
+}
 
 /** `weights`: see `weighingLabels`. @throws ERR_DATA for labels that the loss cannot learn from */
 export function lossOf(arena: Arena, data: Samples, given: Given, weights: number): Loss {

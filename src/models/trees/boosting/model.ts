@@ -16,6 +16,7 @@ import { defineModel } from '../../contract/define.ts';
 import { seeing } from '../../contract/seen.ts';
 import {
   classWeightOption,
+  countEffectiveRows,
   countWeights,
   weightsInMemory,
   weightsOption,
@@ -294,9 +295,10 @@ const growing =
 
 /** Depth of the trees, and the share of the columns that each tree samples. */
 function shapeFor(
-  { rows, columns }: Samples,
+  data: Samples,
   { task, leaves, depth, columnSample }: Options,
 ): Pick<BoostOptions, 'depth' | 'columnSample'> {
+  const [rows, { columns }] = [countEffectiveRows(data), data];
   // With --leaves, keep the usual depth: a shallower tree might not have room for that many leaves.
   const isSmall = rows <= smallRows && task !== 'ranking' && leaves === 0;
   const samples = isSmall && depth === undefined && task === 'classification';
@@ -310,9 +312,11 @@ function shapeFor(
 /** True if a trial training chooses the number of trees: for small tables, or if a metric decides when to stop. */
 const findsTurns = (
   { earlyStopping, stopBy, task }: Pick<Options, 'earlyStopping' | 'stopBy' | 'task'>,
-  { rows }: Pick<Samples, 'rows'>,
+  data: Pick<Samples, 'rows' | 'weights'>,
 ): boolean =>
-  earlyStopping === 'auto' && task !== 'ranking' && (rows <= smallRows || stopBy !== 'loss');
+  earlyStopping === 'auto' &&
+  task !== 'ranking' &&
+  (countEffectiveRows(data) <= smallRows || stopBy !== 'loss');
 
 /** Alternative shape options for the trials. They are tried in turn, each applied to the best options so far. */
 function otherShapes(

@@ -27,6 +27,7 @@ import { treesState, treeTensors } from '../stored.ts';
 import { firstTrees, openTable, treeWeights } from '../table.ts';
 import { forestGrow, type GrowOptions } from './program.ts';
 import { drawsOf, type Draws } from './draws.ts';
+import { resampleBags } from './out-of-bag.ts';
 import { agreeOnRoom, hasLists } from './room.ts';
 import { drawSamples } from './samples.ts';
 import { placeTargets, separateTrees, taskOfAll } from './several.ts';
@@ -170,6 +171,12 @@ function countTrees(
   return before;
 }
 
+/** The minimum size of a leaf, in rows. With large weights, the option is a sum of weights as they were given. */
+function chooseMinLeaf({ weights }: Samples, given: number | undefined, isNumber: boolean): number {
+  if (given === undefined) return isNumber ? 5 : 1;
+  return given / Math.max(1, weights?.unit ?? 1);
+}
+
 export const randomForest = defineModel({
   name: 'random-forest',
   summary: 'a class or a number, by many trees that vote',
@@ -231,7 +238,7 @@ export const randomForest = defineModel({
       draws,
       first,
       hasSets: data.schema?.features.some(({ kind }) => kind === 'code') === true,
-      minLeaf: given.minLeaf ?? (isNumber ? 5 : 1),
+      minLeaf: chooseMinLeaf(data, given.minLeaf, isNumber),
       several,
       trees: most,
       room: await agreeOnRoom(session, data, most),
@@ -245,7 +252,7 @@ export const randomForest = defineModel({
     const { interval: percent } = given;
     const models: TrainedModel[] = [];
     for (const { data: rows, trained } of grown) {
-      const grownOn = { data: rows, bags, weights: binned.weights, seed };
+      const grownOn = { data: rows, bags, seed };
       models.push(
         percent === undefined
           ? trained
@@ -292,6 +299,9 @@ const withSamples = (
   tensors: [...tensors, { name: 'samples', shape: [nodes], at }],
 });
 
+/** Maximum number of rows that are resampled by their weights for out-of-bag scores. */
+const scoredRowsMax = 100_000;
+
 type OutOfBag = { readonly error: number; readonly metrics: Metrics };
 
 /** Out-of-bag evaluation of all targets: their errors are summed, and their metrics averaged. */
@@ -302,7 +312,11 @@ async function judgeAll(
 ): Promise<OutOfBag> {
   const all: OutOfBag[] = [];
   for (const { data, trained } of grown) {
-    all.push(await judgeOutOfBag(session, trained, { data, bags }));
+    const { arena } = session.host;
+    const [mark, trees] = [arena.mark(), trained.facts['trees'] as number];
+    const rows = resampleBags(arena, { data, bags }, { trees, most: scoredRowsMax });
+    all.push(await judgeOutOfBag(session, trained, rows));
+    arena.release(mark);
   }
   return {
     error: all.reduce((sum, { error }) => sum + error, 0),

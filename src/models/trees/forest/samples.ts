@@ -1,7 +1,6 @@
 // Samples for the intervals of a forest (../interval.ts): for each leaf the label of one out-of-bag row, drawn at
 // random from the rows that reach it. The labels of the leaf's training rows would understate the spread on new rows.
 import { createPrng } from '../../../base/prng.ts';
-import type { Samples } from '../../../data/dataset.ts';
 import { truthOf } from '../../contract/evaluate.ts';
 import type { Session, TrainedModel } from '../../contract/model.ts';
 import { placed } from '../../contract/row-columns.ts';
@@ -9,6 +8,7 @@ import { noSample, sampleFacts, sampleNodes } from '../interval.ts';
 import { eachSum, withNodes } from '../predict.ts';
 import { bagBytes } from '../score.ts';
 import type { TreesFacts } from '../stored.ts';
+import { resampleBags, type Bagged } from './out-of-bag.ts';
 
 /** Each node's index within its tree. */
 function numbersOf(starts: Int32Array, count: number): Float32Array {
@@ -20,19 +20,11 @@ function numbersOf(starts: Int32Array, count: number): Float32Array {
   return numbers;
 }
 
-type Grown = {
-  readonly data: Samples;
-  /** Addresses of the bitmaps of each tree's training rows, and of the row weights. */
-  readonly bags: number;
-  readonly weights: number;
-  readonly seed: number;
-};
-
 /** Draws the samples; returns their address. */
 export async function drawSamples(
   session: Session,
   trained: TrainedModel,
-  { data, bags, weights, seed }: Grown,
+  { seed, ...bagged }: Bagged & { readonly seed: number },
 ): Promise<number> {
   const { arena } = session.host;
   const { trees } = trained.facts as TreesFacts;
@@ -43,17 +35,17 @@ export async function drawSamples(
   const [nodes, starts] = [view('nodes'), view('starts')];
   const samples = new Float32Array(nodes.length / 4).fill(noSample);
   const seen = new Uint32Array(samples.length);
-  const [numbers, prng] = [truthOf(arena, data), createPrng(seed, trees)];
-  const bytes = bagBytes(data.rows);
   const place = placed(arena, samples);
   const mark = arena.mark();
+  const { data, bags } = resampleBags(arena, bagged, { trees });
+  const [numbers, prng] = [truthOf(arena, data), createPrng(seed, trees)];
+  const bytes = bagBytes(data.rows);
   const leaves = withNodes(
     arena,
     { ...trained, facts: sampleFacts(trained.facts as TreesFacts) },
     sampleNodes(nodes, numbersOf(starts, samples.length)),
   );
   await eachSum(session, leaves, data, (row, found) => {
-    if (!(arena.f32[weights / 4 + row]! > 0)) return;
     found.forEach((leaf, tree) => {
       if (((arena.u8[bags + tree * bytes + (row >> 3)]! >> (row & 7)) & 1) === 1) return;
       const node = starts[2 * tree]! + leaf;

@@ -16,10 +16,11 @@ import { truthOf } from '../../../contract/evaluate.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../../contract/model.ts';
 import type { ValuesOf } from '../../../contract/options.ts';
 import { bufferOf, runHere } from '../../../contract/run.ts';
-import { weightOf } from '../../../contract/weighing.ts';
+import { countEffectiveRows, weightOf } from '../../../contract/weighing.ts';
 import { scalesOf } from '../../../moments.ts';
 import { neighboursPlace, type Scaling } from '../../../points.ts';
 import { pickSampleRows } from '../../../row-sample.ts';
+import { getResamplingWeights, resampleSamples } from '../../../resample.ts';
 import { takeSamples } from '../../../subset.ts';
 import type { svmOptions } from '../options.ts';
 import { likenessRows, strideFor, turnPoints, type Points } from './program.ts';
@@ -55,6 +56,24 @@ function varianceOf({ host }: Session, { points, count }: Omit<Points, 'gamma'>,
   return host.kernels.f32_sum_squares(count * columns, points) / Math.max(1, count) || 1;
 }
 
+/** Puts `count` rows first, drawn without replacement, and by their weights (Efraimidis and Spirakis 2006). */
+function drawRows(
+  rows: number,
+  { count, seed, weights }: { count: number; seed: number; weights: Float64Array | undefined },
+): Int32Array {
+  const { below, uniform } = createPrng(seed);
+  const order = Int32Array.from({ length: rows }, (_, row) => row);
+  if (weights !== undefined) {
+    const keys = weights.map((weight) => -Math.log(1 - uniform()) / weight);
+    return order.sort((a, b) => keys[a]! - keys[b]!);
+  }
+  for (let i = 0; i < count; i++) {
+    const other = i + below(rows - i);
+    [order[i], order[other]] = [order[other]!, order[i]!];
+  }
+  return order;
+}
+
 async function drawPoints(
   session: Session,
   data: Samples,
@@ -65,12 +84,8 @@ async function drawPoints(
   }: { readonly scaling: Scaling; readonly seed: number; readonly most: number },
 ): Promise<Omit<Points, 'gamma'>> {
   const count = Math.min(most, data.rows);
-  const { below } = createPrng(seed);
-  const order = Int32Array.from({ length: data.rows }, (_, row) => row);
-  for (let i = 0; i < count; i++) {
-    const other = i + below(data.rows - i);
-    [order[i], order[other]] = [order[other]!, order[i]!];
-  }
+  const weights = getResamplingWeights(session.host.arena, data);
+  const order = drawRows(data.rows, { count, seed, weights });
   const rows = takeSamples(session.host.arena, data, order.subarray(0, count).sort());
   const run = await runHere(session, neighboursPlace, {
     data: rows,
@@ -135,7 +150,16 @@ async function choose(
     Samples,
   ];
   const points = await drawPoints(session, own, { scaling, seed, most: judges.landmarks });
-  const variance = varianceOf(session, points, data.columns);
+  // Rows that stand for the weighted ones: for the variance, and for the scores.
+  const [typical, scored] = [
+    resampleSamples(arena, own, judges.rows),
+    resampleSamples(arena, others, judges.rows),
+  ];
+  const spread =
+    typical === own
+      ? points
+      : await drawPoints(session, typical, { scaling, seed, most: judges.rows });
+  const variance = varianceOf(session, spread, data.columns);
   const widths = gamma === undefined ? tried.widths.map((width) => width / variance) : [gamma];
   const shares = options.lambda === undefined ? tried.penalties : [1];
   let best = { gamma: widths[0]!, lambda, right: -1 };
@@ -143,11 +167,11 @@ async function choose(
     const turned = await turn(session, own, { ...points, gamma: width });
     const [near, judged] = [
       await likenessOf(session, own, turned),
-      await likenessOf(session, others, turned),
+      await likenessOf(session, scored, turned),
     ];
     for (const share of shares) {
       // Scale λ so that n λ is the same as in the training on all rows.
-      const penalty = (share * lambda * all.rows) / own.rows;
+      const penalty = (share * lambda * countEffectiveRows(all)) / countEffectiveRows(own);
       const plain = { ...options, lambda: penalty, calibrationFolds: 0 };
       const learnt = await train(session, {
         ...request,

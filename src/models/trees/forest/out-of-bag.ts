@@ -1,0 +1,48 @@
+// Out-of-bag rows of a forest with sample weights. A row of weight 3 stands for three rows, and a tree that has drawn
+// one of them may have left out the others. Without this, a heavy row would hardly ever be out of bag.
+import { createPrng } from '../../../base/prng.ts';
+import type { Samples } from '../../../data/dataset.ts';
+import { allocateCleared, type Arena } from '../../../memory/arena.ts';
+import {
+  getResamplingWeights,
+  limitResample,
+  resampleRows,
+  takeUnweighted,
+} from '../../resample.ts';
+import { bagBytes } from '../score.ts';
+
+/** Rows, and the address of a bitmap for each tree: the rows that it was grown on. */
+export type Bagged = { readonly data: Samples; readonly bags: number };
+
+/** The probability that a given copy of a row was left out by a tree that has drawn some copy. */
+const computeLeftOutShare = (weight: number): number =>
+  weight <= 1 ? 0 : (Math.exp(-1) - Math.exp(-weight)) / (1 - Math.exp(-weight));
+
+/** A light row is out of bag more often than a row of weight 1. Only this share of those cases counts. */
+const computeCountedShare = (weight: number): number => Math.min(1, Math.exp(weight - 1));
+
+/** Repeats the rows by their weights, and gives each copy its own place in the bags. At most `most` rows result. */
+export function resampleBags(
+  arena: Arena,
+  { data, bags }: Bagged,
+  { trees, most = Infinity }: { readonly trees: number; readonly most?: number },
+): Bagged {
+  const weights = getResamplingWeights(arena, data);
+  if (weights === undefined) return { data, bags };
+  const rows = resampleRows(weights, Math.min(most, limitResample(data)));
+  const [ofDrawn, ofOthers] = [weights.map(computeLeftOutShare), weights.map(computeCountedShare)];
+  const [fromBytes, toBytes] = [bagBytes(data.rows), bagBytes(rows.length)];
+  const resampled = allocateCleared(arena, trees * toBytes + 16);
+  const prng = createPrng(trees, rows.length);
+  const { u8 } = arena;
+  for (let tree = 0; tree < trees; tree++) {
+    const [from, to] = [bags + tree * fromBytes, resampled + tree * toBytes];
+    for (let i = 0; i < rows.length; i++) {
+      const row = rows[i]!;
+      const isDrawn = ((u8[from + (row >> 3)]! >> (row & 7)) & 1) === 1;
+      if (prng.uniform() >= (isDrawn ? ofDrawn : ofOthers)[row]!)
+        u8[to + (i >> 3)]! |= 1 << (i & 7);
+    }
+  }
+  return { data: takeUnweighted(arena, data, rows), bags: resampled };
+}
