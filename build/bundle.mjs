@@ -54,7 +54,7 @@ const program = {
   usual: [
     'src/launcher/host-process.ts',
     'src/jobs/run-job.ts',
-    'src/supervisor/small-host.ts',
+    'src/jobs/inline-host.ts',
     'src/data/table/csv.ts',
     'actors/host-job.ts',
   ],

@@ -16,7 +16,7 @@ import type { JobDone, JobEvent } from '../src/jobs/job.ts';
 import { runJob } from '../src/jobs/run-job.ts';
 import { modelsFor } from '../src/cli/program-options.ts';
 import { trainable as models } from './helpers/registry.ts';
-import { openSmallHost } from '../src/supervisor/small-host.ts';
+import { createInlineHost } from '../src/jobs/inline-host.ts';
 import { packageFolder } from './helpers/command.ts';
 import {
   anchorsOf,
@@ -105,7 +105,7 @@ async function carryOut(command: Command, own: string, page: Page): Promise<Ende
     const done: JobDone =
       job.command === 'train' && (isStale || isProgramPath(job.model))
         ? { command: 'train', result: await trainShared(job, hooks) }
-        : await runJob(job, { ...hooks, makeHost: openSmallHost });
+        : await runJob(job, { ...hooks, makeHost: createInlineHost });
     return {
       code: 0,
       out: out.join('') + resultText(done, job, { width: 80, details: request.view.details }),

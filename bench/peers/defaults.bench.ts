@@ -16,7 +16,7 @@ import { parse } from '../../src/cli/arguments/parse.ts';
 import type { JobHooks } from '../../src/jobs/job.ts';
 import { trainJob } from '../../src/jobs/train.ts';
 import { catalogue } from '../../src/models/catalogue.ts';
-import { openSmallHost } from '../../src/supervisor/small-host.ts';
+import { createInlineHost } from '../../src/jobs/inline-host.ts';
 import { smoke, table as print } from '../bench.ts';
 import { work } from './data.ts';
 import { run, scripts } from './images.ts';
@@ -82,7 +82,7 @@ function split({ name }: Table): readonly (readonly [string, string])[] {
 const hooks: JobHooks = {
   signal: new AbortController().signal,
   onEvent: () => undefined,
-  makeHost: (options) => openSmallHost(options),
+  makeHost: (options) => createInlineHost(options),
 };
 
 /** Runs the jobs of command lines in this process: another one would take longer to start than most take to train. */

@@ -57,7 +57,7 @@ export function startSmallHost(request: JobRequest): HostProcess {
     const { runJob } = await import('../jobs/run-job.ts');
     const hosted = { ...own, folder: undefined };
     if (hasThreads(request)) return serveGuardian({ ...hosted, runJob });
-    const { openSmallHost: makeHost } = await import('../supervisor/small-host.ts');
+    const { createInlineHost: makeHost } = await import('../jobs/inline-host.ts');
     serveGuardian({ ...hosted, runJob: (job, hooks) => runJob(job, { ...hooks, makeHost }) });
   });
 }

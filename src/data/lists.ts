@@ -1,6 +1,4 @@
-// Helpers for short lists, such as task results: sums, extremes and grouping. Also copies integer lists into the arena
-// for kernels.
-import type { Arena } from '../memory/arena.ts';
+// Helpers for short lists, such as task results: sums, extremes and grouping.
 
 type Of<T> = (item: T) => number;
 
@@ -45,20 +43,6 @@ export function groupsOf<T, Key>(items: Iterable<T>, keyOf: (item: T) => Key): M
 /** The first texts of a list, for a message: `a, b, …`. */
 export const someOf = (texts: readonly string[], most = 5): string =>
   texts.slice(0, most).join(', ') + (texts.length > most ? ', …' : '');
-
-/** Copies numbers into the arena as i32; returns their offset. */
-export function placeIntegers(arena: Arena, numbers: ArrayLike<number>): number {
-  const at = arena.allocate(numbers.length * 4);
-  arena.i32.set(numbers, at / 4);
-  return at;
-}
-
-/** Allocates `count` i32, fills them with `value`, and returns their offset. */
-export function filledWith(arena: Arena, count: number, value: number): number {
-  const at = arena.allocate(count * 4);
-  arena.i32.fill(value, at / 4, at / 4 + count);
-  return at;
-}
 
 /** Like Promise.all, but waits until all have settled. @throws the first rejection in array order */
 export async function inOrder<T>(works: readonly Promise<T>[]): Promise<T[]> {

@@ -5,20 +5,12 @@ import { limits } from '../base/limits.ts';
 import type { ClusterPlace } from '../base/place.ts';
 import { together } from '../base/together.ts';
 import type { World } from '../base/world.ts';
-import type { Sending } from '../runtime/plan.ts';
+import { plainSending } from '../runtime/plan.ts';
 import type { Host } from '../supervisor/host.ts';
 import { renamed } from './job-files.ts';
 import type { JobHooks, TrainJob } from './job.ts';
 
 declare const PERPETUUM_VERSION: string;
-
-/** Deltas are sent at full precision, as soon as a clock ends. */
-export const plainSending: Sending = {
-  bytesPerSecond: undefined,
-  early: false,
-  order: 'magnitude',
-  encoding: 'full',
-};
 
 /** Settings that must be equal on all hosts. Each host has its own paths, threads and output folder. */
 function termsOf(job: TrainJob): Readonly<Record<string, unknown>> {

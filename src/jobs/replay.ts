@@ -1,6 +1,7 @@
 // The replay job: repeats a run that `train --record` has recorded, on this machine, in one thread. It succeeds if
 // the model has the recorded hash.
 import { setMaxListeners } from 'node:events';
+import { createInlineLoader } from './inline-host.ts';
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
 import { createMemory } from '../memory/arena.ts';
@@ -11,7 +12,7 @@ import type { RunRecord } from '../runtime/record/run-record.ts';
 import { allDone, openHosts, runAloneOn, type HostRun } from '../sim/job-hosts.ts';
 import { replayRun } from '../sim/replayed-runs.ts';
 import type { RunResult } from '../supervisor/host.ts';
-import { plainSending } from './cluster.ts';
+import { plainSending } from '../runtime/plan.ts';
 import type { JobHooks, ReplayDone, ReplayJob, TrainDone, TrainJob } from './job.ts';
 import { trainJob } from './train.ts';
 
@@ -76,6 +77,7 @@ async function replayHosts(records: Records, hooks: JobHooks): Promise<TrainDone
     sending: job.sending ?? plainSending,
   };
   const hosts = openHosts({
+    createTaskRunner: createInlineLoader,
     threads,
     module,
     memories: threads.map(() => createMemory(limits.memoryBytes)),

@@ -2,6 +2,7 @@
 // runs; only the time of pushes and of the network is virtual.
 import { createHash } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
+import { createInlineLoader } from './inline-host.ts';
 import { SystemError } from '../base/errors.ts';
 import { createMemory } from '../memory/arena.ts';
 import { limits } from '../base/limits.ts';
@@ -11,7 +12,7 @@ import { allDone, openHosts, sumLags } from '../sim/job-hosts.ts';
 import { simulateRun, type Cluster, type VirtualRun } from '../sim/simulated-runs.ts';
 import { judge, type Judged } from '../sim/judge.ts';
 import { networkFaults, pushMsOf, transientOf } from '../sim/options.ts';
-import { plainSending } from './cluster.ts';
+import { plainSending } from '../runtime/plan.ts';
 import type { JobHost } from '../supervisor/host.ts';
 import type { JobHooks, SimulatedPolicy, SimulateDone, SimulateJob, TrainDone } from './job.ts';
 import { trainJob } from './train.ts';
@@ -110,6 +111,7 @@ async function simulatePolicy(
       values: { staleness: policy.staleness, virtualSeconds: Math.round(nowMs / 100) / 10 },
     });
   const hosts = openHosts({
+    createTaskRunner: createInlineLoader,
     threads: cluster.threads,
     module,
     memories,

@@ -109,6 +109,14 @@ export type Sending = {
   readonly encoding: 'full' | 'f16' | 'bf16';
 };
 
+/** Deltas are sent at full precision, as soon as a clock ends. */
+export const plainSending: Sending = {
+  bytesPerSecond: undefined,
+  early: false,
+  order: 'magnitude',
+  encoding: 'full',
+};
+
 export type ClusterPlan = {
   readonly rank: number;
   readonly size: number;

@@ -9,9 +9,8 @@ import { instantiate } from '../memory/kernels.ts';
 import type { RunRequest } from '../runtime/plan.ts';
 import type { AnyProgram } from '../program/program.ts';
 import { runAlone } from '../supervisor/alone.ts';
-import { errandsHere } from '../supervisor/own-errands.ts';
 import { openHostArena } from './simulated-host.ts';
-import type { JobHost, RunHooks, RunResult } from '../supervisor/host.ts';
+import type { CreateTaskRunner, JobHost, RunHooks, RunResult } from '../supervisor/host.ts';
 import { loadUserKernels } from '../supervisor/user-kernels.ts';
 
 /** A run that one host has asked for. */
@@ -26,6 +25,7 @@ export type HostRun = {
 };
 
 export type HostsOptions = {
+  readonly createTaskRunner: CreateTaskRunner;
   /** Worker threads by rank. */
   readonly threads: readonly number[];
   readonly module: WebAssembly.Module;
@@ -129,7 +129,7 @@ export function openHosts(options: HostsOptions): readonly JobHost[] {
         Promise.reject(new SystemError('ERR_INTERNAL', 'hosts of one process have the same files')),
     };
     // Starting separate threads would take longer than reading most data.
-    const errands = errandsHere(arena, module);
+    const errands = options.createTaskRunner(arena, module);
     let begun = 0;
     return {
       arena,

@@ -1,5 +1,6 @@
 // Runs one-off tasks on the workers between runs, so that no extra threads have to start. Matches a queue of tasks with
 // a queue of idle workers.
+import type { Arena } from '../memory/arena.ts';
 import type { Helper, Outcome } from '../runtime/actor.ts';
 
 export type Errands = {
@@ -9,6 +10,9 @@ export type Errands = {
   /** Number of tasks without an answer yet, whether or not anyone waits for it. */
   pending(): number;
 };
+
+/** Creates the task runner of a host without threads. The engine does not know what the tasks are. */
+export type CreateTaskRunner = (arena: Arena, module: WebAssembly.Module) => Errands;
 
 /** The part of a worker's handle that errands use. */
 export type HelperHandle = {

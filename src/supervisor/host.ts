@@ -41,6 +41,9 @@ import { startable } from './thread-fault.ts';
 import { unhurried } from './unhurried.ts';
 import { loadUserKernels } from './user-kernels.ts';
 
+export type { Event } from '../runtime/messages.ts';
+export type { Policy } from '../tables/freshness.ts';
+export type { CreateTaskRunner } from './errands.ts';
 export type { RunResult } from './run-result.ts';
 export type { RunHooks } from './supervise.ts';
 

@@ -8,14 +8,14 @@ import { planLayout } from '../memory/layout.ts';
 import { openControl } from '../tables/control.ts';
 import { takeTurns } from './alone.ts';
 import { Ending } from './ending.ts';
-import type { HostOptions, JobHost } from './host.ts';
-import { errandsHere } from './own-errands.ts';
+import type { CreateTaskRunner, HostOptions, JobHost } from './host.ts';
 import { unhurried } from './unhurried.ts';
 import { loadUserKernels } from './user-kernels.ts';
 
 /** Takes the same options as a host with threads, and runs only built-in programs. The host owns all of `memory`. */
-export function openSmallHost(
+export function createThreadlessHost(
   { threads, variant }: HostOptions,
+  createTaskRunner: CreateTaskRunner,
   memory = createMemory(limits.memoryBytes),
   module = compileKernels(variant),
 ): JobHost {
@@ -23,7 +23,7 @@ export function openSmallHost(
   const arena = openArena(memory, layout, true);
   const control = openControl(arena, threads);
   const ending = new Ending(control);
-  const errands = errandsHere(arena, module);
+  const errands = createTaskRunner(arena, module);
   return {
     arena,
     module,

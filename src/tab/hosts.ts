@@ -4,7 +4,7 @@ import { createTurns } from '../api/turns.ts';
 import { SystemError } from '../base/errors.ts';
 import { findPackageFiles } from '../base/package-files.ts';
 import type { JobHost } from '../supervisor/host.ts';
-import { openSmallHost } from '../supervisor/small-host.ts';
+import { createInlineHost } from '../jobs/inline-host.ts';
 
 const memoryBytes = 2 ** 30;
 const pageBytes = 2 ** 16;
@@ -27,7 +27,7 @@ const turns = createTurns(1);
 function openHost(): JobHost {
   memory ??= createMemory();
   // The release kernels compute the same bits in every browser.
-  return openSmallHost({ threads: 1, loaders: 1, variant: 'release' }, memory);
+  return createInlineHost({ threads: 1, loaders: 1, variant: 'release' }, memory);
 }
 
 /** A job that failed may have left its state in the control lines and rings below the arena. */

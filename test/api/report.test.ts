@@ -12,7 +12,7 @@ import { close } from '../../src/api/shared-hosts.ts';
 import { parse } from '../../src/cli/arguments/parse.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { trainable } from '../helpers/registry.ts';
-import { openSmallHost } from '../../src/supervisor/small-host.ts';
+import { createInlineHost } from '../../src/jobs/inline-host.ts';
 import { prngOf } from '../helpers/lab.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-report-'));
@@ -62,7 +62,7 @@ test('report: an operating point is saved with the model, and decides everywhere
   const request = parse(line.split(' '), trainable);
   if (request.kind !== 'job') throw new Error('not a job');
   const hooks = { onEvent: () => undefined, signal: new AbortController().signal };
-  await runJob(request.job, { ...hooks, makeHost: openSmallHost });
+  await runJob(request.job, { ...hooks, makeHost: createInlineHost });
   const model = await load(out);
   assert.instance(model, ClassModel);
   const rows = columns.map(({ idle }) => ({ idle }));

@@ -83,8 +83,6 @@ export function lastEvent({ out }: Ended): Record<string, unknown> {
   return JSON.parse(out.trimEnd().split('\n').at(-1) ?? '') as Record<string, unknown>;
 }
 
-export { childrenOf } from '../../src/report/killer.ts';
-
 /** Resolves to whether the process is gone, waiting for it a little. */
 export async function isGone(pid: number): Promise<boolean> {
   for (let waited = 0; waited < 5000; waited += 20) {

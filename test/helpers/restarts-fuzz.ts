@@ -3,7 +3,7 @@
 import { limits } from '../../src/base/limits.ts';
 import { createPrng, type Prng } from '../../src/base/prng.ts';
 import { decodeKept, encodeKept } from '../../src/jobs/checkpoint/bytes.ts';
-import { plainSending } from '../../src/jobs/cluster.ts';
+import { plainSending } from '../../src/runtime/plan.ts';
 import type { TrainDone } from '../../src/jobs/job.ts';
 import type { FromHost } from '../../src/launcher/channel.ts';
 import type { LauncherInput } from '../../src/launcher/launcher-machine.ts';

@@ -2,7 +2,7 @@
 import { parse } from '../../src/cli/arguments/parse.ts';
 import { limits } from '../../src/base/limits.ts';
 import { decodeKept, encodeKept } from '../../src/jobs/checkpoint/bytes.ts';
-import { plainSending } from '../../src/jobs/cluster.ts';
+import { plainSending } from '../../src/runtime/plan.ts';
 import type { JobHooks, TrainDone, TrainJob } from '../../src/jobs/job.ts';
 import { trainJob } from '../../src/jobs/train.ts';
 import { createMemory } from '../../src/memory/arena.ts';
@@ -12,7 +12,7 @@ import type { Kept } from '../../src/program/passes.ts';
 import { noFaults } from '../../src/sim/faults.ts';
 import { allDone, openHosts } from '../../src/sim/job-hosts.ts';
 import { simulateRun } from '../../src/sim/simulated-runs.ts';
-import { openSmallHost } from '../../src/supervisor/small-host.ts';
+import { createInlineHost, createInlineLoader } from '../../src/jobs/inline-host.ts';
 import { trainable } from './registry.ts';
 
 type Makes = Parameters<typeof trainJob>[1]['makeHost'];
@@ -41,6 +41,7 @@ function hostsOf(threads: readonly number[]) {
   };
   const { signal } = new AbortController();
   return openHosts({
+    createTaskRunner: createInlineLoader,
     threads,
     module,
     memories,
@@ -63,7 +64,7 @@ export function jobOf(line: string): TrainJob {
 /** Trains on a host, or on several simulated ones. */
 export async function trainAt(
   job: TrainJob,
-  { threads, makeHost = openSmallHost }: Place,
+  { threads, makeHost = createInlineHost }: Place,
   hooksOf: (rank: number) => Partial<JobHooks>,
 ): Promise<TrainDone> {
   const { signal } = new AbortController();

@@ -2,7 +2,7 @@
 import { parse } from '../../src/cli/arguments/parse.ts';
 import type { JobDone } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
-import { openSmallHost } from '../../src/supervisor/small-host.ts';
+import { createInlineHost } from '../../src/jobs/inline-host.ts';
 import { trainable } from './registry.ts';
 
 /** `@name` stands for a file in the folder. `said`: the notes and warnings of the job, a line each. */
@@ -17,7 +17,7 @@ export async function runLine(
   const done = await runJob(request.job, {
     signal: new AbortController().signal,
     onEvent: (event) => 'text' in event && (said += `${event.text}\n`),
-    makeHost: openSmallHost,
+    makeHost: createInlineHost,
   });
   return { done, said };
 }

@@ -3,9 +3,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
+import { createInlineLoader } from '../../src/jobs/inline-host.ts';
 import { test } from 'uvu';
 import { limits } from '../../src/base/limits.ts';
-import { plainSending } from '../../src/jobs/cluster.ts';
+import { plainSending } from '../../src/runtime/plan.ts';
 import type { JobEvent, SimulateDone, SimulateJob } from '../../src/jobs/job.ts';
 import type { TrainDone, TrainJob } from '../../src/jobs/job.ts';
 import { simulateJob } from '../../src/jobs/simulate.ts';
@@ -99,6 +100,7 @@ export async function trainSimulated(
   const runs: VirtualRun[] = [];
   const cluster = { threads, faults, transient: undefined, pushMs: 1, seed: 1, module, signal };
   const hosts = openHosts({
+    createTaskRunner: createInlineLoader,
     threads,
     module,
     memories: threads.map((_, rank) => memoryOf(rank)),

@@ -17,7 +17,7 @@ import type { Row } from '../../src/index.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { trainable } from './registry.ts';
-import { openSmallHost } from '../../src/supervisor/small-host.ts';
+import { createInlineHost } from '../../src/jobs/inline-host.ts';
 import { perpetuum } from './command.ts';
 
 type Exchange = {
@@ -47,7 +47,7 @@ async function printed(words: readonly string[]): Promise<string> {
     onEvent(event: JobEvent) {
       if (event.kind === 'output') text += event.text;
     },
-    ...(isSmallJob(request) && { makeHost: openSmallHost }),
+    ...(isSmallJob(request) && { makeHost: createInlineHost }),
   };
   const job = { ...request.job, threads: 1 } as typeof request.job;
   const done = await runJob(job, hooks);

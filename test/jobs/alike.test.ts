@@ -8,7 +8,7 @@ import { parse } from '../../src/cli/arguments/parse.ts';
 import type { JobEvent, TrainDone } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { trainable } from '../helpers/registry.ts';
-import { openSmallHost } from '../../src/supervisor/small-host.ts';
+import { createInlineHost } from '../../src/jobs/inline-host.ts';
 import { prngOf } from '../helpers/lab.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-alike-'));
@@ -34,7 +34,7 @@ async function train(line: string, warnings: string[] = []): Promise<TrainDone> 
     },
     signal: new AbortController().signal,
   };
-  const done = await runJob(request.job, { ...hooks, makeHost: openSmallHost });
+  const done = await runJob(request.job, { ...hooks, makeHost: createInlineHost });
   if (done.command !== 'train') throw new Error('not a training');
   return done.result;
 }

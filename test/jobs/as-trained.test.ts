@@ -9,7 +9,7 @@ import { parse } from '../../src/cli/arguments/parse.ts';
 import { close, Lasso, load } from '../../src/index.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { trainable } from '../helpers/registry.ts';
-import { openSmallHost } from '../../src/supervisor/small-host.ts';
+import { createInlineHost } from '../../src/jobs/inline-host.ts';
 import { all } from '../helpers/long.ts';
 import { makeTable } from '../helpers/tables.ts';
 
@@ -26,7 +26,7 @@ async function metricsOf(...words: readonly string[]): Promise<Readonly<Record<s
   const hooks = {
     signal: new AbortController().signal,
     onEvent: () => undefined,
-    makeHost: openSmallHost,
+    makeHost: createInlineHost,
   };
   const done = await runJob(request.job, hooks);
   if (done.command === 'train') return done.result.metrics;

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { childrenOf, isGone, lastEvent, perpetuum, start, withFolder } from '../helpers/command.ts';
+import { isGone, lastEvent, perpetuum, start, withFolder } from '../helpers/command.ts';
+import { childrenOf } from '../../src/report/killer.ts';
 import { exampleData } from '../helpers/models.ts';
 import { longTest, some } from '../helpers/long.ts';
 

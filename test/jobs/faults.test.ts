@@ -8,7 +8,6 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
   built,
-  childrenOf,
   isGone,
   lastEvent,
   packageFolder,
@@ -17,6 +16,7 @@ import {
   withFolder,
   type Ended,
 } from '../helpers/command.ts';
+import { childrenOf } from '../../src/report/killer.ts';
 import { prngOf } from '../helpers/lab.ts';
 import { all } from '../helpers/long.ts';
 import { whyNoOwnMachine, withOwnMachine, type OwnMachine } from '../helpers/own-machine.ts';

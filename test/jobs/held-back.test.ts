@@ -10,7 +10,7 @@ import { idleTimeText } from '../../src/jobs/unseen.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { headline } from '../../src/judging/words.ts';
 import { trainable } from '../helpers/registry.ts';
-import { openSmallHost } from '../../src/supervisor/small-host.ts';
+import { createInlineHost } from '../../src/jobs/inline-host.ts';
 import { prngOf } from '../helpers/lab.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-held-back-'));
@@ -56,7 +56,7 @@ async function train(
   if (request.kind !== 'job') throw new Error('not a job');
   const hooks = { onEvent, signal: new AbortController().signal };
   const job = { ...request.job, ...(heldBack && { heldBack }) } as TrainJob;
-  const done = await runJob(job, { ...hooks, makeHost: openSmallHost });
+  const done = await runJob(job, { ...hooks, makeHost: createInlineHost });
   if (done.command !== 'train') throw new Error('not a training');
   return done.result;
 }

@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { JobEvent } from '../../src/jobs/job.ts';
-import { openSmallHost } from '../../src/supervisor/small-host.ts';
+import { createInlineHost } from '../../src/jobs/inline-host.ts';
 import { withFolder } from '../helpers/command.ts';
 import { trainCopying, trainIn, withLargeStates } from '../helpers/large-states.ts';
 import { some } from '../helpers/long.ts';
@@ -50,7 +50,7 @@ for (const [asked, isSame] of some(lines, 3)) {
       const checkpoint = { directory: join(folder, 'small'), everyMs: 3_600_000, fresh: false };
       cpSync(copies[0]!, checkpoint.directory, { recursive: true });
       const makeHost: Place['makeHost'] = (options) =>
-        openSmallHost({ ...options, variant: 'release' });
+        createInlineHost({ ...options, variant: 'release' });
       const job = { ...jobOf(line), checkpoint };
       const done = await trainAt(job, { threads: [2], makeHost }, () => ({}));
       assert.is(done.modelHash, whole.modelHash, 'without threads');

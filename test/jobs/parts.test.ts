@@ -9,7 +9,7 @@ import { parse } from '../../src/cli/arguments/parse.ts';
 import type { JobDone, TrainDone } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { trainable } from '../helpers/registry.ts';
-import { openSmallHost } from '../../src/supervisor/small-host.ts';
+import { createInlineHost } from '../../src/jobs/inline-host.ts';
 import { pngFile } from '../helpers/images.ts';
 import { prngOf } from '../helpers/lab.ts';
 
@@ -50,7 +50,7 @@ async function run(...words: readonly string[]): Promise<{ done: JobDone; said: 
   const done = await runJob(request.job, {
     signal: new AbortController().signal,
     onEvent: (event) => void ('text' in event && said.push(event.text)),
-    makeHost: openSmallHost,
+    makeHost: createInlineHost,
   });
   return { done, said: said.join('\n') };
 }

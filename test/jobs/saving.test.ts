@@ -9,7 +9,7 @@ import type { SystemError } from '../../src/base/errors.ts';
 import type { JobEvent, JobHooks, TrainDone } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import type { ModelCard } from '../../src/models/contract/card.ts';
-import { openSmallHost } from '../../src/supervisor/small-host.ts';
+import { createInlineHost } from '../../src/jobs/inline-host.ts';
 import { withFolder } from '../helpers/command.ts';
 import { exampleData } from '../helpers/models.ts';
 import { trainable } from '../helpers/registry.ts';
@@ -30,7 +30,7 @@ async function trained(
     signal: new AbortController().signal,
     onEvent: (event) => hear(event, ask),
     onEndable: (own) => (ask = own),
-    makeHost: openSmallHost,
+    makeHost: createInlineHost,
   });
   if (done.command !== 'train') throw new Error('a training has its result');
   return done.result;

@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert';
 import { loadSamples } from '../../src/data/load-samples.ts';
 import { inspectJob } from '../../src/jobs/inspect.ts';
 import { tellingTexts } from '../../src/jobs/telling-columns.ts';
-import { openSmallHost } from '../../src/supervisor/small-host.ts';
+import { createInlineHost } from '../../src/jobs/inline-host.ts';
 import { put, startHost } from '../helpers/loading.ts';
 import type { TableOptions } from '../../src/data/load/sample-options.ts';
 
@@ -98,7 +98,7 @@ test('telling columns: inspect warns of them, as train does', async () => {
   });
   writeFileSync(path, ['age,reason,status,churned', ...rows, ''].join('\n'));
   const { signal } = new AbortController();
-  const hooks = { signal, makeHost: openSmallHost, onEvent: () => undefined };
+  const hooks = { signal, makeHost: createInlineHost, onEvent: () => undefined };
   const doubtsFor = async (label: string, table: TableOptions = {}) => {
     const input = { label, table };
     const asked = { command: 'inspect', data: [path], threads: 1, input } as const;

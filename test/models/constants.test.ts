@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert';
 import { parse } from '../../src/cli/arguments/parse.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { models } from '../helpers/registry.ts';
-import { openSmallHost } from '../../src/supervisor/small-host.ts';
+import { createInlineHost } from '../../src/jobs/inline-host.ts';
 import { smallData } from '../helpers/small-data.ts';
 
 const { classes, numbers, ratings, texts } = smallData('constants');
@@ -37,7 +37,7 @@ for (const { name, input } of models.filter((model) => model.name !== 'cnn')) {
         onEvent: () => undefined,
         signal: new AbortController().signal,
         makeHost(options) {
-          const host = openSmallHost(options);
+          const host = createInlineHost(options);
           const constants = host.arena.u8.subarray(0, 64 * 1024);
           const before = constants.slice();
           changed = () => constants.filter((byte, i) => byte !== before[i]).length;

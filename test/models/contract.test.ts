@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { runJob } from '../../src/jobs/run-job.ts';
-import { openSmallHost } from '../../src/supervisor/small-host.ts';
+import { createInlineHost } from '../../src/jobs/inline-host.ts';
 import type { JobDone } from '../../src/jobs/job.ts';
 import { models } from '../helpers/registry.ts';
 import { createPrng } from '../../src/base/prng.ts';
@@ -151,7 +151,7 @@ for (const model of models) {
     const input = { format: undefined, label: 'last', delimiter: undefined, header: undefined };
     const common = { modelDirectory: out, data: [data], threads: 2, input };
     const signal = new AbortController().signal;
-    const hooks = { signal, onEvent: () => undefined, makeHost: openSmallHost };
+    const hooks = { signal, onEvent: () => undefined, makeHost: createInlineHost };
     const scored: JobDone = await runJob({ command: 'evaluate', ...common }, hooks);
     const metrics = scored.command === 'evaluate' ? Object.values(scored.metrics) : [];
     assert.ok(metrics.length > 0 && metrics.every(Number.isFinite), metrics.join());

@@ -2,7 +2,7 @@
 // with their host; planted bugs that have to be found. More seeds are in sim-scheduled-seeds.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { plainSending } from '../../src/jobs/cluster.ts';
+import { plainSending } from '../../src/runtime/plan.ts';
 import { noFaults, perfectLink, type FaultPlan } from '../../src/sim/faults.ts';
 import type { Meddling } from '../helpers/fuzz-hosts.ts';
 import { deliversTwice, skipsOne } from '../helpers/planted.ts';

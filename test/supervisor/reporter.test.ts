@@ -9,7 +9,7 @@ import { planLayout } from '../../src/memory/layout.ts';
 import type { HostStatus } from '../../src/program/events.ts';
 import type { RunPlan } from '../../src/runtime/plan.ts';
 import { Reporter } from '../../src/supervisor/reporter.ts';
-import { openSmallHost } from '../../src/supervisor/small-host.ts';
+import { createInlineHost } from '../../src/jobs/inline-host.ts';
 import { openControl } from '../../src/tables/control.ts';
 import { exampleData } from '../helpers/models.ts';
 import { trainable } from '../helpers/registry.ts';
@@ -63,7 +63,7 @@ test('reporter: ends when the training fails, without a last report', async () =
     {
       signal: new AbortController().signal,
       onEvent: () => undefined,
-      makeHost: (options) => Object.assign(openSmallHost(options), { report }),
+      makeHost: (options) => Object.assign(createInlineHost(options), { report }),
     },
   ).then(String, String);
   assert.match(failed, '--lambda > 0');

@@ -3,12 +3,12 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createMemory } from '../../src/memory/arena.ts';
 import { defineProgram } from '../../src/program/program.ts';
-import { openSmallHost } from '../../src/supervisor/small-host.ts';
+import { createInlineHost } from '../../src/jobs/inline-host.ts';
 import { request } from '../helpers/hosts.ts';
 
 /** Runs 100 passes of one clock each; `planning` is called while the tables get their first values. */
 function openRun(planning: () => void) {
-  const host = openSmallHost(
+  const host = createInlineHost(
     { threads: 1, loaders: 1, variant: 'release' },
     createMemory(64 * 2 ** 20),
   );

@@ -3,7 +3,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readFileSync } from 'node:fs';
-import { childrenOf, withFolder, type Started } from '../helpers/command.ts';
+import { withFolder, type Started } from '../helpers/command.ts';
+import { childrenOf } from '../../src/report/killer.ts';
 import { pidsIn, whyNoNamespaces, withNet, type NetHost } from '../helpers/namespaces.ts';
 import { endAfter, endless, nothingLeft, secretIn } from '../helpers/network-runs.ts';
 import { startRanks } from '../helpers/network-runs.ts';

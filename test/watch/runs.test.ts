@@ -5,7 +5,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { TrainJob } from '../../src/jobs/job.ts';
 import { train } from '../../src/index.ts';
-import { built, childrenOf, isGone, perpetuum, start, withFolder } from '../helpers/command.ts';
+import { built, isGone, perpetuum, start, withFolder } from '../helpers/command.ts';
+import { childrenOf } from '../../src/report/killer.ts';
 import { longTest } from '../helpers/long.ts';
 
 const digits = 'examples/data/digits.csv.gz';

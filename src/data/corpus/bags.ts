@@ -15,7 +15,8 @@ import { plansOf, shapeOf } from '../table/profile.ts';
 import { mapWords, vocabularyOf } from './vocabulary.ts';
 import type { CorpusOptions } from './options.ts';
 import { errorAt } from '../parse/codes.ts';
-import { leastOf, mostOf, filledWith } from '../lists.ts';
+import { leastOf, mostOf } from '../lists.ts';
+import { filledWith } from '../../memory/integer-arrays.ts';
 import { parseShare } from '../load/shares.ts';
 import { labelledAt } from '../targets.ts';
 

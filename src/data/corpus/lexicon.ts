@@ -12,7 +12,8 @@ import { piecesOf } from './pieces.ts';
 import { isLanguage, languageOf, stopWordsIn, type Language } from './stop-words.ts';
 import { vocabularyOf } from './vocabulary.ts';
 import type { TextOptions } from './options.ts';
-import { countUp, filledWith, sumOf } from '../lists.ts';
+import { countUp, sumOf } from '../lists.ts';
+import { filledWith } from '../../memory/integer-arrays.ts';
 
 /** Default bounds of a word's document frequency: a minimum count, and a maximum share of all documents. */
 export const MIN_DOCUMENTS = 2;

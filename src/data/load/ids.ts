@@ -11,7 +11,7 @@ import type { IdTexts } from '../dataset.ts';
 import { idsCell } from '../parse/ids.ts';
 import { spanMax } from '../probe/ratings.ts';
 import { withSession, type Host, type Session } from './session.ts';
-import { filledWith } from '../lists.ts';
+import { filledWith } from '../../memory/integer-arrays.ts';
 
 /** The user or item column of a block: `n` numbers at address `at`. */
 export type IdColumn = { readonly n: number; readonly at: number };

@@ -12,7 +12,7 @@ import { requireStorage } from './text-samples.ts';
 import type { LoadedSamples, SamplesOptions } from './sample-options.ts';
 import { errorAt } from '../parse/codes.ts';
 import { classesOfSamples, pickUnknownClasses } from './classes.ts';
-import { filledWith } from '../lists.ts';
+import { filledWith } from '../../memory/integer-arrays.ts';
 import { placeExactLabels } from '../exact-labels.ts';
 import { labelledAt } from '../targets.ts';
 

@@ -16,7 +16,7 @@ import { leftOut, requireStorage } from './text-samples.ts';
 import { isForTraining, type LoadedSamples, type SamplesOptions } from './sample-options.ts';
 import { classesOf, pickUnknownClasses } from './classes.ts';
 import { allocateCleared } from '../../memory/arena.ts';
-import { filledWith } from '../lists.ts';
+import { filledWith } from '../../memory/integer-arrays.ts';
 import { labelledAt } from '../targets.ts';
 import { placeExactLabels, readExactLabels } from '../exact-labels.ts';
 

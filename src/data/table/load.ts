@@ -26,7 +26,8 @@ import { takeTargets, widthsOf } from './targets.ts';
 import { weightsIn, withMeans, type PlacedRows } from './weighted-means.ts';
 import { isForTraining, type LoadedSamples, type SamplesOptions } from '../load/sample-options.ts';
 import type { TableRules } from '../parse/rules.ts';
-import { placeIntegers, sumOf } from '../lists.ts';
+import { sumOf } from '../lists.ts';
+import { placeIntegers } from '../../memory/integer-arrays.ts';
 import { plainSamples } from '../dataset.ts';
 import type { FilePlacing } from './placing.ts';
 

@@ -9,12 +9,10 @@ import type { Stored } from './stored-rules.ts';
 import type { Sketched } from './needs.ts';
 import type { Unused } from './unused.ts';
 import type { Explainer } from '../explain/explanation.ts';
-import type { Event } from '../../runtime/messages.ts';
-import type { Policy } from '../../tables/freshness.ts';
 import type { Range } from '../../base/ranges.ts';
 import type { World } from '../../base/world.ts';
 import type { Kept, HeldBytes } from '../../program/passes.ts';
-import type { JobHost, RunResult } from '../../supervisor/host.ts';
+import type { Event, JobHost, Policy, RunResult } from '../../supervisor/host.ts';
 import type { SamplesOptions } from '../../data/load/sample-options.ts';
 import type { OpenFile } from '../../data/safetensors.ts';
 

@@ -15,7 +15,7 @@ import type { Learnt } from '../contract/learnt.ts';
 import { judgedClasses } from '../contract/judged.ts';
 import { labelsFor, taskOf } from '../contract/labels.ts';
 import type { Samples } from '../../data/dataset.ts';
-import { placeIntegers } from '../../data/lists.ts';
+import { placeIntegers } from '../../memory/integer-arrays.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { Axes, Remapping } from '../contract/axes.ts';
 import type { Session, TrainedModel, TrainRequest } from '../contract/model.ts';

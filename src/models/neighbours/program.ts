@@ -10,7 +10,7 @@ import {
 } from '../../program/program.ts';
 import { judgedBuffers, judgeRows } from '../contract/judged.ts';
 import { sumsBytes } from '../contract/run.ts';
-import { linkCode } from '../trees/stored.ts';
+import { linkCode } from '../contract/link-functions.ts';
 import { unpackBytes } from '../rows.ts';
 import { chunkRows, scaleRows, visitChunks, type Scaling } from '../points.ts';
 import { openTurned, turnRows, type Lists } from './listed.ts';

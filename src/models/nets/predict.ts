@@ -18,7 +18,7 @@ import type { Metrics } from '../contract/options.ts';
 import type { CodePredictions, Predictions } from '../contract/predictions.ts';
 import { bufferOf, runHere, sumsBytes, totalsOf } from '../contract/run.ts';
 import { partitionRows, storageCode, unpackBytes, weightsAt } from '../rows.ts';
-import { linkCode } from '../trees/stored.ts';
+import { linkCode } from '../contract/link-functions.ts';
 import { lossOf, type Loss } from './loss.ts';
 import { padded, type Net } from './network.ts';
 import { forward, openTools, takingFrom } from './pass.ts';

@@ -17,7 +17,8 @@ import { bufferOf, runHere, sumsBytes } from '../contract/run.ts';
 import { storageCode } from '../rows.ts';
 import { partitionGroups, rankBytes, rowsOfPartition, type Groups } from './groups.ts';
 import { call } from '../call.ts';
-import { linkCode, type TreesFacts } from './stored.ts';
+import { type TreesFacts } from './stored.ts';
+import { linkCode } from '../contract/link-functions.ts';
 
 type ScoreOptions = Pick<TreesFacts, 'link' | 'offset' | 'trees' | 'outputs'> & {
   /** Addresses of the tensors. */

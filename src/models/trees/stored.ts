@@ -2,17 +2,11 @@
 //
 //   nodes   I32 [N, 4]    column, value, child, flags            notes   F32 [N, 2]    gain, weight of the rows
 //   starts  I32 [T + 1, 2]   first node and first word of each tree      words   I32 [M]    sets and mixtures
+import { linkCode } from '../contract/link-functions.ts';
 import { sides, tensorOf, type Interval } from './interval.ts';
 import type { NumberLoss } from '../../judging/losses.ts';
 import type { Tensor } from '../contract/model.ts';
 import type { Stored } from '../contract/stored-rules.ts';
-
-/** Conversion of scores to predictions: assembly/trees/judge.ts has the formulas. */
-export const linkCode = {
-  ...({ votes: 0, softmax: 1, logistic: 2, sum: 3, quantile: 4, exp: 5 } as const),
-  // These occur only in converted models of other programs.
-  ...({ chance: 6, softplus: 7, square: 8, apart: 9 } as const),
-};
 
 export type TreesFacts = {
   readonly classes: readonly string[];

@@ -11,7 +11,7 @@ import { runJob } from '../../../src/jobs/run-job.ts';
 import { createMemory } from '../../../src/memory/arena.ts';
 import { compileKernels } from '../../../src/memory/kernels.ts';
 import type { Metrics } from '../../../src/models/contract/options.ts';
-import { openSmallHost } from '../../../src/supervisor/small-host.ts';
+import { createInlineHost } from '../../../src/jobs/inline-host.ts';
 import { trainable } from '../../helpers/registry.ts';
 import { jobOf, trainAt } from '../../helpers/resumed.ts';
 import { drawTrainingRows, formatRows, type Row } from './datasets.ts';
@@ -27,7 +27,7 @@ export const createPath = () => join(folder, `path-${paths++}`);
 const kernels = compileKernels('release');
 const memory = createMemory(limits.memoryBytes);
 export const makeHost: NonNullable<JobHooks['makeHost']> = (options) =>
-  openSmallHost(options, memory, kernels);
+  createInlineHost(options, memory, kernels);
 export const quietHooks: JobHooks = {
   signal: new AbortController().signal,
   onEvent: () => undefined,

@@ -18,7 +18,7 @@ import {
   rankingMetrics,
   rankUsers,
 } from './ranking.ts';
-import { placeIntegers } from '../../../data/lists.ts';
+import { placeIntegers } from '../../../memory/integer-arrays.ts';
 
 /** Byte offsets of the users' rows and lists, in the order of the users, and of the items' rows. */
 type MfRankOptions = {

@@ -2,7 +2,8 @@
 // items. Each partition has some of the users, and searches all items for each.
 import { SystemError } from '../../../base/errors.ts';
 import type { Ratings } from '../../../data/dataset.ts';
-import { placeIntegers, upTo } from '../../../data/lists.ts';
+import { upTo } from '../../../data/lists.ts';
+import { placeIntegers } from '../../../memory/integer-arrays.ts';
 import { sizeOf } from '../../../data/tensors.ts';
 import { align } from '../../../memory/address.ts';
 import type { Arena } from '../../../memory/arena.ts';

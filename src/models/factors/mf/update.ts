@@ -13,7 +13,7 @@ import { findTensor, viewFloats } from '../../contract/axes.ts';
 import { knownIds, refuseWarmStart } from '../../contract/begin.ts';
 import { onAllHosts } from '../../contract/exchange.ts';
 import type { Session, Tensor, TrainedModel } from '../../contract/model.ts';
-import { placeIntegers } from '../../../data/lists.ts';
+import { placeIntegers } from '../../../memory/integer-arrays.ts';
 import { packCounts, packRated, placeCounts, ratedOf } from './counts.ts';
 import { loadTensor } from './first-rows.ts';
 import { foldInChoices } from './fold-in.ts';

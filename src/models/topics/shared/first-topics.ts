@@ -7,7 +7,7 @@
 // is taken to include the earlier documents, as when an interrupted training goes on. Its counts replace the saved ones.
 import { together } from '../../../base/together.ts';
 import type { Corpus } from '../../../data/dataset.ts';
-import { placeIntegers } from '../../../data/lists.ts';
+import { placeIntegers } from '../../../memory/integer-arrays.ts';
 import type { Arena } from '../../../memory/arena.ts';
 import { findTensor } from '../../contract/axes.ts';
 import { checkShape, refuseWarmStart, tensorAt } from '../../contract/begin.ts';

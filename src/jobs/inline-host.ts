@@ -1,0 +1,18 @@
+// Hosts without threads that read files on the calling thread: for small jobs, simulations and replays.
+import { runLoaderTask } from '../data/parse/run.ts';
+import { loaderOn } from '../data/parse/thread.ts';
+import type { LoaderTask } from '../data/tasks.ts';
+import type { CreateTaskRunner, HostOptions, JobHost } from '../supervisor/host.ts';
+import { createThreadlessHost } from '../supervisor/small-host.ts';
+
+export const createInlineLoader: CreateTaskRunner = ({ memory, layout }, module) => {
+  const loader = loaderOn({ memory, module, layout }, 0);
+  return {
+    threads: 1,
+    pending: () => 0,
+    run: async (task) => ({ ok: true, value: await runLoaderTask(loader, task as LoaderTask) }),
+  };
+};
+
+export const createInlineHost = (options: HostOptions, memory?: WebAssembly.Memory): JobHost =>
+  createThreadlessHost(options, createInlineLoader, memory);
