@@ -1,9 +1,9 @@
-// Process entry of a host. It runs one job for its parent: the guardian (src/launcher/guardian.ts), the launcher
-// (src/launcher) or, over ssh, the relay. The first worker starts while this thread loads the rest, host-job.ts.
+// Process entry of a host. It runs one job for its parent: the guardian (src/jobs/launcher/guardian.ts), the launcher
+// (src/jobs/launcher) or, over ssh, the relay. The first worker starts while this thread loads the rest, host-job.ts.
 import { loadCompiled } from '../src/base/compiled.ts';
 import { stopSignals, warningSignals } from '../src/base/signals.ts';
 import type { StopSignal, WarningSignal } from '../src/base/signals.ts';
-import { startThread } from '../src/supervisor/thread.ts';
+import { startThread } from '../src/engine/supervisor/thread.ts';
 
 declare const PERPETUUM_PROGRAM: string;
 

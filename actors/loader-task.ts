@@ -4,7 +4,7 @@ import { workerData } from 'node:worker_threads';
 import { openLoader, type LoaderData, type LoaderThread } from '../src/data/parse/thread.ts';
 import { runLoaderTask } from '../src/data/parse/run.ts';
 import type { LoaderResult, LoaderTask } from '../src/data/tasks.ts';
-import type { Metering, ThreadMeter } from '../src/runtime/meter/thread-meter.ts';
+import type { Metering, ThreadMeter } from '../src/engine/runtime/meter/thread-meter.ts';
 
 const { metering, ...data } = workerData as LoaderData & { readonly metering?: Metering };
 
@@ -13,7 +13,7 @@ let meter: ThreadMeter | undefined;
 
 export async function runTask(task: LoaderTask): Promise<LoaderResult> {
   if (metering !== undefined && thread === undefined) {
-    const { answerMeter } = await import('../src/runtime/meter/thread-meter.ts');
+    const { answerMeter } = await import('../src/engine/runtime/meter/thread-meter.ts');
     meter = answerMeter(metering);
   }
   thread ??= openLoader(data, meter);

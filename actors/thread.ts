@@ -1,7 +1,7 @@
 // Thread entry of every actor: loads the code for its role, using V8's code cache from the last run.
 import { cachedDataVersionTag } from 'node:v8';
 import { loadCompiled } from '../src/base/compiled.ts';
-import type { Role } from '../src/supervisor/thread.ts';
+import type { Role } from '../src/engine/supervisor/thread.ts';
 
 /** Hash of threads.cjs, the code of the threads. */
 declare const PERPETUUM_THREADS: string;

@@ -1,6 +1,6 @@
 // The code of all threads. Workers start most often, so only their code is imported statically.
-import type { ServeThread } from '../src/supervisor/actor-entry.ts';
-import type { Role } from '../src/supervisor/thread.ts';
+import type { ServeThread } from '../src/engine/supervisor/actor-entry.ts';
+import type { Role } from '../src/engine/supervisor/thread.ts';
 import { serve as serveWorker } from './worker.ts';
 
 export const serve: Readonly<Record<Role, (...its: Parameters<ServeThread>) => unknown>> = {

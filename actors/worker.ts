@@ -1,10 +1,10 @@
-// Thread code of the worker actor. The loop is in src/runtime. Between runs a worker also runs loader tasks.
+// Thread code of the worker actor. The loop is in src/engine/runtime. Between runs a worker also runs loader tasks.
 import { loaderOn, type LoaderThread } from '../src/data/parse/thread.ts';
 import { runLoaderTask } from '../src/data/parse/run.ts';
 import type { LoaderTask } from '../src/data/tasks.ts';
 import { findProgram } from '../src/models/programs.ts';
-import { workerActor } from '../src/runtime/actor.ts';
-import { serveActor, type ServeThread } from '../src/supervisor/actor-entry.ts';
+import { workerActor } from '../src/engine/runtime/actor.ts';
+import { serveActor, type ServeThread } from '../src/engine/supervisor/actor-entry.ts';
 
 export const serve: ServeThread = (keep) =>
   serveActor((boot) => {

@@ -185,7 +185,7 @@ export const ALL_MIXED: f64 = 4294967296;
 
 /**
  * True if the row is held out from training. If held < 2^32, a row is held out when mix(seed, row) < held. Otherwise
- * all rows from index held − 2^32 on are held out. src/models/contract/held-out.ts has the same rule.
+ * all rows from index held − 2^32 on are held out. src/models/core/held-out.ts has the same rule.
  */
 // @ts-ignore: decorator
 @inline

@@ -10,17 +10,17 @@
 import { fileURLToPath } from 'node:url';
 import { createPrng } from '../src/base/prng.ts';
 import type { SimulatedPolicy } from '../src/jobs/job.ts';
-import { reachedAt } from '../src/report/figures/reached.ts';
-import { scenes, simulation, staleness, type Scene } from '../src/report/figures/simulated.ts';
-import { income, optimumRun } from '../src/report/figures/trainings.ts';
-import type { Extent } from '../src/report/figure.ts';
-import { policiesOf, type Run } from '../src/report/run.ts';
-import { transientStragglers, type Slowdown } from '../src/sim/faults.ts';
-import { networkFaults, transientOf } from '../src/sim/options.ts';
-import { Processor } from '../src/sim/processor.ts';
-import type { VirtualHost } from '../src/sim/virtual-host.ts';
-import { openVirtualNetwork } from '../src/sim/virtual-network.ts';
-import { VirtualTime } from '../src/sim/virtual-time.ts';
+import { reachedAt } from '../src/tools/report/figures/reached.ts';
+import { scenes, simulation, staleness, type Scene } from '../src/tools/report/figures/simulated.ts';
+import { income, optimumRun } from '../src/tools/report/figures/trainings.ts';
+import type { Extent } from '../src/tools/report/figure.ts';
+import { policiesOf, type Run } from '../src/tools/report/run.ts';
+import { transientStragglers, type Slowdown } from '../src/engine/simulator/faults.ts';
+import { networkFaults, transientOf } from '../src/engine/simulator/options.ts';
+import { Processor } from '../src/engine/simulator/processor.ts';
+import type { VirtualHost } from '../src/engine/simulator/virtual-host.ts';
+import { openVirtualNetwork } from '../src/engine/simulator/virtual-network.ts';
+import { VirtualTime } from '../src/engine/simulator/virtual-time.ts';
 import { parameter, smoke, table } from './bench.ts';
 import { run } from './command.ts';
 

@@ -1,7 +1,7 @@
 // Products of matrices, as a share of the multiply-adds that this machine does in 128-bit vectors, in the
 // same run. One thread: shares of the rows are independent.
-import { openProbes } from '../src/profile/probes.ts';
-import { gemmWorkBytes, panelBytes } from '../src/memory/products.ts';
+import { openProbes } from '../src/tools/profiler/probes.ts';
+import { gemmWorkBytes, panelBytes } from '../src/models/core/work-sizes.ts';
 import { digits, measure, smoke, table, type Case } from './bench.ts';
 import { f32, kernels, memory, place, room, sequence, series } from './kernels/memory.ts';
 

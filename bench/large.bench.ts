@@ -9,9 +9,9 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { closeFile } from '../src/data/safetensors.ts';
-import { parseCard } from '../src/models/contract/card.ts';
-import { openTensors } from '../src/models/contract/filed-rows.ts';
+import { closeFile } from '../src/models/store/safetensors.ts';
+import { parseCard } from '../src/models/store/card.ts';
+import { openTensors } from '../src/models/store/filed-rows.ts';
 import { digits, parameter, smoke, table } from './bench.ts';
 import { run } from './command.ts';
 import { documents, longTail, randomRows, ratings } from './large/data.ts';

@@ -16,12 +16,12 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { createPrng } from '../src/base/prng.ts';
-import type { Samples } from '../src/data/dataset.ts';
+import type { Samples } from '../src/engine/dataset/dataset.ts';
 import { readSamples, withLoaders } from '../src/jobs/input.ts';
-import { results, trace, type PhasesOptions } from '../src/models/linear/independent/layout.ts';
-import { linearPhases } from '../src/models/linear/independent/program.ts';
-import type { ScheduleKind } from '../src/schedule/schedule.ts';
-import { Host } from '../src/supervisor/host.ts';
+import { results, trace, type PhasesOptions } from '../src/models/linear/solvers/scheduled-cd/layout.ts';
+import { linearPhases } from '../src/models/linear/solvers/scheduled-cd/program.ts';
+import type { ScheduleKind } from '../src/engine/scheduler/schedule.ts';
+import { Host } from '../src/engine/supervisor/host.ts';
 import { parameter, smoke, table } from './bench.ts';
 
 type Ask = { readonly kind: ScheduleKind; readonly U: number; readonly threshold: number };

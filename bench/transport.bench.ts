@@ -4,8 +4,8 @@
 import { fork } from 'node:child_process';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
-import { joinMesh, type Mesh } from '../src/transport/tcp/mesh.ts';
-import { acceptLink, keyOf, openLink } from '../src/transport/tcp/security.ts';
+import { joinMesh, type Mesh } from '../src/engine/transport/tcp/mesh.ts';
+import { acceptLink, keyOf, openLink } from '../src/engine/transport/tcp/security.ts';
 import { digits, parameter, smoke, table } from './bench.ts';
 
 const packetBytes = 1 << 20;

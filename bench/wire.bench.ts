@@ -1,15 +1,15 @@
 // Rows for the wire: packing, taking and applying payloads of a megabyte, beside copying memory.
 import { limits } from '../src/base/limits.ts';
-import { createMemory, openArena } from '../src/memory/arena.ts';
-import { chooseVariant, compileKernels, instantiate } from '../src/memory/kernels.ts';
-import { planLayout } from '../src/memory/layout.ts';
-import { planTables } from '../src/tables/table.ts';
-import type { TablePlan, FoldPlace } from '../src/tables/types.ts';
-import { addPayload } from '../src/tables/wire/apply.ts';
-import { takeDeltas } from '../src/tables/wire/deltas.ts';
-import { checkPayload, type Encoding } from '../src/tables/wire/format.ts';
-import { setPayload } from '../src/tables/wire/set.ts';
-import { packValues } from '../src/tables/wire/values.ts';
+import { createMemory, openArena } from '../src/engine/memory/arena.ts';
+import { chooseVariant, compileKernels, instantiate } from '../src/engine/memory/kernels.ts';
+import { planLayout } from '../src/engine/memory/layout.ts';
+import { planTables } from '../src/engine/parameter-server/table.ts';
+import type { TablePlan, FoldPlace } from '../src/engine/parameter-server/types.ts';
+import { addPayload } from '../src/engine/parameter-server/wire/apply.ts';
+import { takeDeltas } from '../src/engine/parameter-server/wire/deltas.ts';
+import { checkPayload, type Encoding } from '../src/engine/parameter-server/wire/format.ts';
+import { setPayload } from '../src/engine/parameter-server/wire/set.ts';
+import { packValues } from '../src/engine/parameter-server/wire/values.ts';
 import { digits, measure, parameter, table, type Case } from './bench.ts';
 import { sequence } from './kernels/memory.ts';
 

@@ -20,7 +20,7 @@ import { importsAtOnce } from './imports-at-once.mjs';
 import { compress, pack, packedWasm } from './packed.mjs';
 import { packedPageText } from './page-text.mjs';
 import { buildParts } from './parts.mjs';
-import { root, setupTests } from './setup.mjs';
+import { resolveSource, root, setupTests } from './setup.mjs';
 import { shortNames } from './short-names.mjs';
 import { bundleTab, writeTablePage } from './tab.mjs';
 
@@ -34,9 +34,9 @@ const banner = [
 
 /** Entry points that predict rows without Node, by the name of the file. */
 const anywhere = {
-  anywhere: 'src/anywhere/index.ts',
-  'anywhere-nets': 'src/anywhere/nets.ts',
-  'anywhere-tables': 'src/anywhere/tables.ts',
+  anywhere: 'src/models/anywhere/index.ts',
+  'anywhere-nets': 'src/models/anywhere/nets.ts',
+  'anywhere-tables': 'src/models/anywhere/tables.ts',
 };
 
 /** Copies of files for programs that take the library into a bundle of their own. */
@@ -46,20 +46,21 @@ const embedded = './embedded.js';
 const threadBanner =
   "'use strict'; const __url = require('node:url').pathToFileURL(__filename).href;";
 
-const command = { in: join(root, 'src/cli/main.ts'), out: 'cli' };
+const command = { in: join(root, 'src/apps/cli/main.ts'), out: 'cli' };
 const program = {
   in: join(root, 'actors/program.ts'),
   out: 'program',
   // Small jobs run in the command's own process, most of them on tables.
   usual: [
-    'src/launcher/host-process.ts',
+    'src/jobs/launcher/host-process.ts',
     'src/jobs/run-job.ts',
     'src/jobs/inline-host.ts',
     'src/data/table/csv.ts',
     'actors/host-job.ts',
   ],
-  seldom: ['src/cli/commands/model-page.ts', 'src/models/onnx/read/model.ts'],
+  seldom: ['src/apps/cli/commands/model-page.ts', 'src/models/interop/onnx/read/model.ts'],
 };
+[...program.usual, ...program.seldom].forEach(resolveSource);
 const threads = { in: join(root, 'actors/threads.ts'), out: 'threads' };
 const roles = ['worker', 'scheduler', 'mailbox'];
 /** The first file of each role's thread. */
@@ -71,12 +72,12 @@ const rarely = [
   'src/data/open/tables/parquet.ts',
   'src/data/images/decode.ts',
   'src/data/loader-pool.ts',
-  'src/runtime/meter/thread-meter.ts',
-  'src/supervisor/meters.ts',
+  'src/engine/runtime/meter/thread-meter.ts',
+  'src/engine/supervisor/meters.ts',
   'src/models/topics/shared/page/html.ts',
   'src/models/explain/page/html.ts',
-  'src/judging/page/html.ts',
-].map((path) => join(root, path));
+  'src/models/metrics/page/html.ts',
+].map(resolveSource);
 
 /**
  * The library has a class of every model, and reads all formats: the library always needs the modules that a
@@ -86,8 +87,16 @@ const rarely = [
 const libraryAtOnce = {
   name: 'library-at-once',
   setup({ onLoad }) {
-    const filter = /src.(models.registry|data.load-samples|jobs.(input|train|saved-model))\.ts$/;
-    onLoad({ filter }, ({ path }) => importsAtOnce(path, (module) => rarely.includes(module)));
+    const importers = [
+      'src/models/registry.ts',
+      'src/data/load-samples.ts',
+      'src/jobs/input.ts',
+      'src/jobs/train.ts',
+      'src/jobs/saved-model.ts',
+    ].map(resolveSource);
+    onLoad({ filter: /\.ts$/ }, ({ path }) =>
+      importers.includes(path) ? importsAtOnce(path, (module) => rarely.includes(module)) : undefined,
+    );
   },
 };
 
@@ -145,19 +154,13 @@ function entriesOf(folder, suffix) {
 
 const outExtension = { '.js': '.cjs' };
 
-/**
- * `modules`: ES modules to bundle besides the command. Without modules, the folder has only what the command needs for
- * tables of text: no maps to the sources, and no copies for bundlers. `finishing`: plugins for this folder alone.
- */
-async function bundle(outdir, modules, finishing = []) {
-  rmSync(outdir, { recursive: true, force: true });
+function nodeOptions(outdir, finishing = []) {
   const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-  const common = {
+  return {
     outdir,
     bundle: true,
     platform: 'node',
     target: 'node20',
-    sourcemap: modules.length > 0,
     sourcesContent: false,
     // Every thread parses its bundle again.
     minifyWhitespace: true,
@@ -172,6 +175,15 @@ async function bundle(outdir, modules, finishing = []) {
     legalComments: 'none',
     plugins: [packedPageText, catalogueData, packedWasm, decodersOfNode, ...finishing],
   };
+}
+
+/**
+ * `modules`: ES modules to bundle besides the command. Without modules, the folder has only what the command needs for
+ * tables of text: no maps to the sources, and no copies for bundlers. `finishing`: plugins for this folder alone.
+ */
+async function bundle(outdir, modules, finishing = []) {
+  rmSync(outdir, { recursive: true, force: true });
+  const common = { ...nodeOptions(outdir, finishing), sourcemap: modules.length > 0 };
   const commonJs = {
     ...common,
     format: 'cjs',
@@ -385,4 +397,36 @@ export async function bundleTests(isWanted = () => true) {
     ...entriesOf('examples', '.ts').filter(({ out }) => !out.endsWith('.kernel')),
   ];
   await bundle(join(root, 'build/test'), more);
+}
+
+/** Names of the test files, such as `data-fuzz`. */
+export const listTests = () =>
+  entriesOf('test', '.test.ts').map(({ out }) => out.replace(/\.test$/, ''));
+
+/** Code that starts a thread, a process or a test program names a file beside itself, or the folder of such files. */
+const namesSibling = /\.cjs\b|["`]\.\/(\$\{|[\w-]+\.js)|build\/test/;
+/** Tests name the built package by its files, or import it by its name. */
+const namesPackage = /\bdist\b|build\/(page|examples)|perpetuum\.mjs|from \\?['"]perpetuum/;
+
+/**
+ * Bundles each test as one file, which takes a fraction of a second. Returns what else the tests need: the `actors`
+ * of `bundleTests`, and the `program` of `bundleProgram`.
+ */
+export async function bundleUnitTests(isWanted) {
+  const { outputFiles, metafile } = await build({
+    ...nodeOptions(join(root, 'build/test')),
+    entryPoints: entriesOf('test', '.test.ts').filter(({ out }) => isWanted(`${out}.js`)),
+    format: 'esm',
+    banner: { js: banner },
+    sourcemap: true,
+    metafile: true,
+    write: false,
+  });
+  const program = Object.keys(metafile.inputs)
+    .filter((path) => /^test\/(?!node_modules)/.test(path))
+    .some((path) => namesPackage.test(readFileSync(join(root, path), 'utf8')));
+  const actors = outputFiles.some(({ path, text }) => path.endsWith('.js') && namesSibling.test(text));
+  mkdirSync(join(root, 'build/test'), { recursive: true });
+  for (const { path, contents } of outputFiles) writeFileSync(path, contents);
+  return { program, actors };
 }

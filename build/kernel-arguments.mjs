@@ -24,7 +24,7 @@ function kernelsOf(source) {
 }
 
 function writeTable(file, lines) {
-  const path = join(root, 'src/memory', file);
+  const path = join(root, 'src/engine/memory', file);
   const text = [...lines, '} as const;\n'].join('\n');
   if (!existsSync(path) || readFileSync(path, 'utf8') !== text) writeFileSync(path, text);
 }

@@ -9,10 +9,10 @@ import { runTool } from './setup.mjs';
 export async function buildPackage(isWanted) {
   await buildKernels(isWanted);
   await bundleProgram();
-  // `npm test` checks types, which takes the packages of tests.
+  // Only writes the declarations; `npm test` checks the types.
   process.exitCode = runTool('node_modules/typescript/bin/tsc', ['-p', '.', '--noCheck']);
   await describeOptions();
   writeReference();
   declareGlobals();
-  declarePackage(['index', 'anywhere/index', 'anywhere/nets', 'anywhere/tables', 'tab/index']);
+  declarePackage(['index', 'models/anywhere/index', 'models/anywhere/nets', 'models/anywhere/tables', 'apps/tab/index']);
 }

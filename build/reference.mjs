@@ -17,9 +17,9 @@ import { atOnce, importSource } from './import-source.mjs';
 import { root } from './setup.mjs';
 
 const sources = [
-  'src/cli/arguments/commands.ts',
-  'src/cli/arguments/help.ts',
-  'src/cli/arguments/error-meanings.ts',
+  'src/apps/cli/arguments/commands.ts',
+  'src/apps/cli/arguments/help.ts',
+  'src/apps/cli/arguments/error-meanings.ts',
   'src/base/errors.ts',
   'src/base/limits.ts',
 ];

@@ -11,6 +11,13 @@ const above = new URL('../', import.meta.url);
 export const root = fileURLToPath(
   existsSync(new URL('package.json', above)) ? above : new URL('../', above),
 );
+
+/** The absolute path of a source file or folder. @throws if it is missing, so that no rule of the build goes stale */
+export function resolveSource(path) {
+  if (!existsSync(join(root, path))) throw new Error(`the build names ${path}, which does not exist`);
+  return join(root, path);
+}
+
 /** File with the process id of `npm start`, from the end of its first training on. */
 export const starting = join(root, 'build/wasm/starting.pid');
 const minimum = [20, 19];

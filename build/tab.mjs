@@ -1,7 +1,7 @@
-// esbuild: the library for browsers. Its sources are those for Node; src/tab has what stands in the place of files,
+// esbuild: the library for browsers. Its sources are those for Node; src/apps/tab has what stands in the place of files,
 // threads and functions of Node. What has no stand-in says so when it is called.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, sep } from 'node:path';
 import { deflateRawSync } from 'node:zlib';
 import { build } from 'esbuild';
 import { minifySync } from 'oxc-minify';
@@ -9,30 +9,57 @@ import { catalogueWithoutHelp } from './catalogue.mjs';
 import { importSource } from './import-source.mjs';
 import { importsAtOnce } from './imports-at-once.mjs';
 import { pageText } from './page-text.mjs';
-import { root } from './setup.mjs';
+import { resolveSource, root } from './setup.mjs';
 
 const sources = join(root, 'src');
-const tab = join(sources, 'tab');
+const tab = resolveSource('src/apps/tab');
 
 const standIns = new Map(
   Object.entries({
-    'src/api/shared-hosts.ts': 'hosts.ts',
+    'src/apps/api/shared-hosts.ts': 'hosts.ts',
     'src/base/package-files.ts': 'kernels.ts',
-    'src/runtime/keeping/between-passes.ts': 'keeping.ts',
-    'src/runtime/keeping/keeping.ts': 'keeping.ts',
-    'src/runtime/keeping/piece-works.ts': 'keeping.ts',
-    'src/supervisor/rests.ts': 'keeping.ts',
-  }).map(([from, to]) => [join(root, from), join(tab, to)]),
+    'src/engine/runtime/keeping/between-passes.ts': 'keeping.ts',
+    'src/engine/runtime/keeping/keeping.ts': 'keeping.ts',
+    'src/engine/runtime/keeping/piece-works.ts': 'keeping.ts',
+    'src/engine/supervisor/rests.ts': 'keeping.ts',
+  }).map(([from, to]) => [resolveSource(from), join(tab, to)]),
 );
 
 /** Modules that are imported later, and need Node, or shared memory as the kernels of users do. */
-const onlyInNode =
-  /^src.(data.(open.(opener|text-folder)|loader-pool|images|remote)|jobs.(checkpoint|user-program|cluster|validation)|models.contract.(crew|parts|remote-model)|supervisor.(host|meters)|wasm.adopt)\b/;
-const isOnlyInNode = (path) => onlyInNode.test(path.slice(root.length));
+const onlyInNode = [
+  'src/data/images',
+  'src/data/loader-pool.ts',
+  'src/data/open/opener.ts',
+  'src/data/open/text-folder.ts',
+  'src/data/remote',
+  'src/base/files/address.ts',
+  'src/engine/supervisor/host.ts',
+  'src/engine/supervisor/meters.ts',
+  'src/engine/wasm/adopt.ts',
+  'src/jobs/checkpoint',
+  'src/jobs/cluster.ts',
+  'src/jobs/user-program.ts',
+  'src/jobs/validation.ts',
+  'src/models/store/crew.ts',
+  'src/models/store/parts.ts',
+  'src/models/store/remote-model.ts',
+].map(resolveSource);
+const isOnlyInNode = (path) => onlyInNode.some((one) => path === one || path.startsWith(one + sep));
 
 /** Modules that are imported at once, and read or write files. */
-const hasFiles =
-  /^src.(data.(images.(table|thread)|load.(idx|mtx)-samples|open.(document|pipe)|parse.spilled|spill.folder|written.(failure|file|lock))|models.contract.(filed-rows|saved))\.ts$/;
+const hasFiles = [
+  'src/base/files/failure.ts',
+  'src/base/files/file.ts',
+  'src/base/files/lock.ts',
+  'src/data/images/table.ts',
+  'src/data/images/thread.ts',
+  'src/data/load/idx-samples.ts',
+  'src/data/load/mtx-samples.ts',
+  'src/data/open/document.ts',
+  'src/data/open/pipe.ts',
+  'src/models/store/filed-rows.ts',
+  'src/models/store/saved.ts',
+].map(resolveSource);
 
 /** The functions of a module of the library, each replaced by one that throws. */
 function absentModule(path) {
@@ -45,7 +72,7 @@ function absentModule(path) {
   return `import { absent } from './absent.ts';${all.join('')}`;
 }
 
-/** A module of Node: the functions that src/tab/node has, and all others replaced by functions that throw. */
+/** A module of Node: the functions that src/apps/tab/node has, and all others replaced by functions that throw. */
 async function nodeModule(name) {
   const path = join(tab, 'node', `${name.replace('/', '-')}.ts`);
   const own = existsSync(path) ? readFileSync(path, 'utf8') : '';
@@ -77,9 +104,9 @@ const placeOfKernels = '<kernels>';
 /** The kernels that the code names, packed: without the others, and without names, which only stacks and the profiler show. */
 async function packKernels(code) {
   const { readModule, sectionsOf, withBodies } = await importSource(
-    join(sources, 'wasm/module.ts'),
+    resolveSource('src/engine/wasm/module.ts'),
   );
-  const { reachedFrom } = await importSource(join(sources, 'wasm/sites.ts'));
+  const { reachedFrom } = await importSource(resolveSource('src/engine/wasm/sites.ts'));
   const kernels = readFileSync(join(root, 'build/wasm/kernels.release.wasm'));
   const module = readModule(unshared(kernels));
   const words = new Set(code.match(/\w+/g));
@@ -118,7 +145,7 @@ const inBrowsers = {
       if (kind === 'dynamic-import' && isOnlyInNode(place)) {
         return { path: place.slice(root.length), namespace: 'only-in-node' };
       }
-      if (hasFiles.test(place.slice(root.length))) {
+      if (hasFiles.includes(place)) {
         return { path: place.slice(root.length), namespace: 'has-files' };
       }
       // Unused imports are left out, and so are modules that nothing else uses.

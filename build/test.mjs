@@ -1,107 +1,98 @@
-// npm test [-- --only NAME,NAME…] [--all]: build, then static checks and every test file, each in a
-// process of its own, so that a hang or a crash is one failure with a name and never a silent stop.
-// Ends with the plain line `N passed, N failed`; zero tests is a failure.
-import { spawn } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+// Builds, then runs the static checks and a tier of the test files. Ends with the line `N passed, N failed`.
+//
+//   (no option)      static checks and the quick tier (test-tiers.mjs)
+//   --full           static checks and every file; with --rest, only the files that the quick tier leaves out
+//   --all            the same with the long cases
+//   --engine         the types and tests of src/engine
+//   --only A,B       the files with A or B in their names; builds only what they need
+//   --record         also writes the files' processor times to test/durations.json
+import { readdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { SourceMap } from 'node:module';
-import { join } from 'node:path';
-import { featureOptions, root, setup } from './setup.mjs';
+import { basename, join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { featureOptions, root, setup, setupTests } from './setup.mjs';
+import { countTests, mapToSources, runNode, takeChildCpuSeconds } from './test-process.mjs';
+import { checkTiers, isQuick, recordDurations, sortByDuration } from './test-tiers.mjs';
 
 const fileTimeoutMs = 240_000;
-/** A test that fails may leave sockets open: its process gets this long to end after the summary. */
-const afterFailureMs = 3000;
 
-/** Files that take longest are started first, so that all workers end at about the same time. */
-const longest = [
-  'runtime-scheduled-cluster',
-  'models-linear-mlr',
-  'docs',
-  'sim-replay',
-  'sim-simulate',
-  'cli-process',
-  'launcher-process',
-  'jobs-',
-  'examples',
-  'models-',
-  'sim-',
-  'runtime-',
-];
-const turnOf = (name) => {
-  const turn = longest.findIndex((start) => name.startsWith(start));
-  return turn === -1 ? longest.length : turn;
-};
+const flag = { type: 'boolean', default: false };
+const { values: options } = parseArgs({
+  options: { full: flag, rest: flag, all: flag, engine: flag, record: flag, only: { type: 'string' } },
+});
+
+// At every start Node reads the certificates that NODE_EXTRA_CA_CERTS names, which takes some 30 ms. Only the long
+// cases reach other machines.
+if (!options.all) delete process.env.NODE_EXTRA_CA_CERTS;
 
 setup();
+setupTests();
 const { buildKernels } = await import('./kernels.mjs');
-const { bundleProgram, bundleTests } = await import('./bundle.mjs');
+const { bundleProgram, bundleTests, bundleUnitTests, listTests } = await import('./bundle.mjs');
 
-/**
- * At every start Node reads the certificates that NODE_EXTRA_CA_CERTS names, which takes some 30 ms. Only the long
- * suites reach other machines.
- */
-if (!process.argv.includes('--all')) delete process.env.NODE_EXTRA_CA_CERTS;
-
-function run(name, arguments_, timeoutMs, environment = {}) {
-  return new Promise((resolve) => {
-    const started = performance.now();
-    const child = spawn(process.execPath, arguments_, {
-      cwd: root,
-      env: { ...process.env, FORCE_COLOR: '0', NO_COLOR: '1', ...environment },
-      stdio: ['ignore', 'pipe', 'pipe'],
-    });
-    let output = '';
-    child.stdout.on('data', (text) => {
-      output += text;
-      if (!String(text).includes('Duration:') || !output.includes(' FAIL ')) return;
-      setTimeout(() => child.kill('SIGKILL'), afterFailureMs).unref();
-    });
-    child.stderr.on('data', (text) => (output += text));
-    let timedOut = false;
-    const timer = setTimeout(() => {
-      timedOut = true;
-      child.kill('SIGKILL');
-    }, timeoutMs);
-    child.on('close', (code, signal) => {
-      clearTimeout(timer);
-      if (timedOut) output += `\n${name}: no end after ${timeoutMs} ms, killed\n`;
-      const seconds = (performance.now() - started) / 1000;
-      resolve({ name, failed: code !== 0, code: code ?? signal, output, seconds });
-    });
-  });
+function isSelected(name) {
+  if (options.only) return options.only.split(',').some((part) => part && name.includes(part));
+  if (options.engine) return name.startsWith('engine-');
+  if (options.rest) return !isQuick(name);
+  return options.full || options.all || isQuick(name);
 }
 
-/**
- * Places in the bundles as places in the sources. Node would do so itself, and read the map of every file that
- * a process or a thread loads: a twentieth of the time of all tests.
- */
-function inSources(output) {
-  return output.replaceAll(
-    /(?:file:\/\/)?(\/[^\s():]+\.c?js):(\d+):(\d+)/g,
-    (place, file, line, column) => {
-      if (!existsSync(`${file}.map`)) return place;
-      const map = new SourceMap(JSON.parse(readFileSync(`${file}.map`, 'utf8')));
-      const { originalSource, originalLine } = map.findEntry(line - 1, column - 1);
-      if (originalSource === undefined) return place;
-      return `${originalSource.replace(/^(\.\.\/)+/, '')}:${originalLine + 1}`;
-    },
-  );
+async function build(names) {
+  const isNamed = (file) => names.includes(file.replace('.test.js', ''));
+  if (options.all) {
+    // The long cases install the package, which has declarations.
+    await import('./build.mjs');
+    return bundleTests(isNamed);
+  }
+  await buildKernels();
+  const needs = options.only ? await bundleUnitTests(isNamed) : { program: !options.engine, actors: true };
+  if (needs.program) await bundleProgram();
+  if (needs.actors) await bundleTests(isNamed);
 }
 
-/**
- * uvu prints `Total: 5` and `Passed: 4`; a file that crashed or ran nothing counts as one failure.
- */
-function counts(result) {
-  const read = (word) => Number(new RegExp(`${word}:\\s+(\\d+)`).exec(result.output)?.[1] ?? 0);
-  const total = read('Total');
-  const passed = read('Passed');
-  const skipped = read('Skipped');
-  const failed = total - passed - skipped;
-  const broken = total === 0 || (result.failed && failed === 0);
-  return { passed, failed: broken ? failed + 1 : failed, skipped };
+function listChecks() {
+  const tool = (script) => join(root, 'node_modules', script);
+  const checkTypes = (name, ...projects) => [name, [tool('typescript/bin/tsc'), '-b', ...projects]];
+  const engine = checkTypes('types of the engine with base alone (tsc)', 'src/engine/tsconfig.alone.json');
+  if (options.only || options.rest) return [];
+  if (options.engine) return [engine];
+  const pages = readdirSync(join(root, 'src'), { recursive: true })
+    .filter((path) => basename(path) === 'tsconfig.json')
+    .map((path) => join('src', path));
+  return [
+    checkTypes('types of the sources, the pages and the tests, each alone (tsc)', '.', ...pages, 'test'),
+    engine,
+    ['format (oxfmt)', [tool('oxfmt/bin/oxfmt'), '--check', '.']],
+    ['lint (oxlint, type-aware)', [tool('oxlint/bin/oxlint'), '--type-aware', '--max-warnings', '0']],
+  ];
 }
 
-async function inTurns(jobs, width) {
+const totals = { passed: 0, failed: 0, skipped: 0 };
+const durations = new Map();
+
+async function runCheck(name, arguments_) {
+  const { failed, seconds, output } = await runNode(name, arguments_, fileTimeoutMs);
+  console.log(`${failed ? 'FAIL' : 'ok  '} ${name} ${seconds.toFixed(1)} s`);
+  if (failed) console.log(output);
+  totals[failed ? 'failed' : 'passed'] += 1;
+}
+
+async function runFile(name) {
+  const arguments_ = [...featureOptions, join(root, 'build/test', `${name}.test.js`)];
+  const result = await (options.all
+    ? runNode(name, arguments_, 20 * fileTimeoutMs, { TEST_ALL: '1' })
+    : runNode(name, arguments_, fileTimeoutMs));
+  const counts = countTests(result);
+  for (const key of Object.keys(totals)) totals[key] += counts[key];
+  durations.set(name, result.cpuSeconds);
+  const head = `${counts.failed > 0 ? 'FAIL' : 'ok  '} ${name} ${counts.passed} passed`;
+  const skipped = counts.skipped > 0 ? `, ${counts.skipped} skipped` : '';
+  console.log(`${head}${skipped} ${result.seconds.toFixed(1)} s`);
+  for (const line of result.output.match(/^SKIPPED.*$/gm) ?? []) console.log(`     ${line}`);
+  if (counts.failed > 0) console.log(mapToSources(result.output), `exit ${result.code}`);
+}
+
+async function runConcurrently(jobs, width) {
   const queue = [...jobs];
   const runners = Array.from({ length: width }, async () => {
     for (let job = queue.shift(); job; job = queue.shift()) await job();
@@ -109,76 +100,21 @@ async function inTurns(jobs, width) {
   await Promise.all(runners);
 }
 
-const onlyAt = process.argv.indexOf('--only');
-const only = onlyAt > 0 ? process.argv[onlyAt + 1]?.split(',').filter(Boolean) : undefined;
-const isWanted = (name) => !only || only.some((part) => name.includes(part));
-const all = process.argv.includes('--all');
-const totals = { passed: 0, failed: 0, skipped: 0 };
-
-if (all) {
-  // The long suites install the package, which has declarations.
-  await import('./build.mjs');
-} else {
-  await buildKernels();
-  await bundleProgram();
-}
-await bundleTests(isWanted);
-
-const tool = (script) => join(root, 'node_modules', script);
-const checks = [
-  ['format (oxfmt)', [tool('oxfmt/bin/oxfmt'), '--check', '.']],
-  [
-    'types (tsc)',
-    [
-      tool('typescript/bin/tsc'),
-      '-b',
-      'test',
-      'src/judging/page',
-      'src/watch/page',
-      'src/profile/page',
-      'src/anywhere/page',
-      'src/tab/page',
-      'src/models/topics/shared/page',
-    ],
-  ],
-  ['lint (oxlint, type-aware)', [tool('oxlint/bin/oxlint'), '--type-aware', '--max-warnings', '0']],
-];
-const files = readdirSync(join(root, 'build/test'))
-  .filter((name) => name.endsWith('.test.js') && isWanted(name))
-  .sort((a, b) => turnOf(a) - turnOf(b) || (a < b ? -1 : 1));
-
-function reportCheck({ name, failed, seconds, output }) {
-  console.log(`${failed ? 'FAIL' : 'ok  '} ${name} ${seconds.toFixed(1)} s`);
-  if (failed) console.log(output);
-  totals[failed ? 'failed' : 'passed'] += 1;
-}
-
-function reportFile(result) {
-  const count = counts(result);
-  totals.passed += count.passed;
-  totals.failed += count.failed;
-  totals.skipped += count.skipped;
-  const head = `${count.failed > 0 ? 'FAIL' : 'ok  '} ${result.name}`;
-  console.log(`${head} ${count.passed} passed ${result.seconds.toFixed(1)} s`);
-  for (const line of result.output.match(/^SKIPPED.*$/gm) ?? []) console.log(`     ${line}`);
-  if (count.failed > 0) console.log(inSources(result.output), `exit ${result.code}`);
-}
-
+const allNames = listTests();
+checkTiers(allNames);
+const names = sortByDuration(allNames.filter(isSelected));
+await build(names);
+takeChildCpuSeconds();
 const jobs = [
-  ...(only ? [] : checks).map(
-    ([name, arguments_]) =>
-      async () =>
-        reportCheck(await run(name, arguments_, fileTimeoutMs)),
-  ),
-  ...files.map((name) => async () => {
-    const path = join(root, 'build/test', name);
-    const timeoutMs = all ? 20 * fileTimeoutMs : fileTimeoutMs;
-    const environment = all ? { TEST_ALL: '1' } : {};
-    reportFile(await run(name, [...featureOptions, path], timeoutMs, environment));
-  }),
+  ...listChecks().map((check) => () => runCheck(...check)),
+  ...names.map((name) => () => runFile(name)),
 ];
 // One more process than there are cores, at most four: some files wait for most of their time.
-await inTurns(jobs, Math.min(4, availableParallelism() + 1));
-const tail = totals.skipped > 0 ? `, ${totals.skipped} skipped` : '';
-console.log(`${totals.passed} passed, ${totals.failed} failed${tail}`);
+await runConcurrently(jobs, Math.min(4, availableParallelism() + 1));
+if (options.record) recordDurations(allNames, durations);
+if (!options.only && !options.engine && !options.rest && names.length < allNames.length) {
+  console.log(`${allNames.length - names.length} slower files are left to npm run test:full`);
+}
+if (totals.skipped > 0) console.log(`${totals.skipped} skipped: long cases of npm run test:all`);
+console.log(`${totals.passed} passed, ${totals.failed} failed`);
 process.exitCode = totals.failed > 0 || totals.passed === 0 ? 1 : 0;

@@ -1,26 +1,26 @@
 // The library: models on arrays, training on files, and tools for users' own programs.
-export * from './api/estimators.ts';
-export { ClassModel as MlrModel } from './api/class-model.ts';
-export type { AnyLabel, Label } from './api/labels.ts';
-export type { RowChecks } from './api/strict.ts';
-export { jsonSchemaOf, unusualCells, type JsonSchema } from './api/row-schema.ts';
-export type { Ranged } from './anywhere/row-model.ts';
-export { load } from './api/load.ts';
-export type { FitTargets, TargetLists } from './api/fit-targets.ts';
-export type { ExplainOptions } from './api/explained.ts';
-export type { ClassReport, NumberReport } from './judging/report.ts';
+export * from './apps/api/estimators.ts';
+export { ClassModel as MlrModel } from './apps/api/class-model.ts';
+export type { AnyLabel, Label } from './apps/api/labels.ts';
+export type { RowChecks } from './apps/api/strict.ts';
+export { jsonSchemaOf, unusualCells, type JsonSchema } from './apps/api/row-schema.ts';
+export type { Ranged } from './models/anywhere/row-model.ts';
+export { load } from './apps/api/load.ts';
+export type { FitTargets, TargetLists } from './apps/api/fit-targets.ts';
+export type { ExplainOptions } from './apps/api/explained.ts';
+export type { ClassReport, NumberReport } from './models/metrics/report.ts';
 export type { Explanation } from './models/explain/explanation.ts';
-export type { FlatMatrix, Matrix, Numbers, SparseMatrix } from './api/matrix.ts';
-export type { Row } from './anywhere/cells.ts';
+export type { FlatMatrix, Matrix, Numbers, SparseMatrix } from './apps/api/matrix.ts';
+export type { Row } from './models/anywhere/cells.ts';
 export type { Cell } from './data/open/tables/cells.ts';
-export type { ItemRating, Recommendation, RecommendOptions, ScoreOptions } from './api/mf.ts';
-export type { Pair, Pairs, Rating, Triples } from './api/ratings.ts';
+export type { ItemRating, Recommendation, RecommendOptions, ScoreOptions } from './apps/api/mf.ts';
+export type { Pair, Pairs, Rating, Triples } from './apps/api/ratings.ts';
 export type { Id } from './models/factors/mf/ids.ts';
-export { convert, train, type TrainFilesOptions } from './api/jobs.ts';
-export type { FitOptions } from './api/estimator.ts';
-export type { FitSummary } from './api/fitted.ts';
+export { convert, train, type TrainFilesOptions } from './apps/api/jobs.ts';
+export type { FitOptions } from './apps/api/estimator.ts';
+export type { FitSummary } from './apps/api/fitted.ts';
 export type { JobEvent, TrainDone } from './jobs/job.ts';
-export type { PathPoint } from './models/contract/options.ts';
+export type { PathPoint } from './models/core/options.ts';
 export type {
   Context,
   OwnRows,
@@ -31,8 +31,8 @@ export type {
   PushContext,
   ScheduleContext,
   Setup,
-} from './program/program.ts';
-export { defineProgram } from './models/own/declared.ts';
+} from './engine/program/program.ts';
+export { defineProgram } from './models/custom/declared.ts';
 export {
   defineDocuments,
   defineRatings,
@@ -41,23 +41,23 @@ export {
   type Learning,
   type LearningContext,
   type OwnProgram,
-} from './models/own/define.ts';
-export type { OptionDeclaration } from './models/own/options.ts';
-export type { TrainedTables } from './models/own/scorer.ts';
-export type { Sums } from './models/own/sums.ts';
-export { run, type ProgramModel, type ProgramOrModule, type RunOptions } from './api/run.ts';
-export type { ProgramData } from './api/program-data.ts';
-export { stepwise, sumwise, type Ask, type Steps, type StepState } from './program/steps.ts';
-export { walkPasses, type Passes } from './program/passes.ts';
-export type { Parts, Plain } from './program/pass-state.ts';
-export { createSchedule, type Schedule } from './schedule/schedule.ts';
-export { createCoordinator, createShard } from './schedule/shards.ts';
-export { createCorrelations } from './schedule/correlations.ts';
-export type { Corpus, Ratings, Samples } from './data/dataset.ts';
-export type { DocumentRow } from './data/rows/documents.ts';
-export type { RatingRow } from './data/rows/ratings.ts';
-export type { Rows, SampleRow } from './data/rows/samples.ts';
-export type { TableSpec } from './tables/types.ts';
-export type { TableView } from './tables/views.ts';
-export type { LogLine } from './watch/log-line.ts';
+} from './models/custom/define.ts';
+export type { OptionDeclaration } from './models/custom/options.ts';
+export type { TrainedTables } from './models/custom/scorer.ts';
+export type { Sums } from './models/custom/sums.ts';
+export { run, type ProgramModel, type ProgramOrModule, type RunOptions } from './apps/api/run.ts';
+export type { ProgramData } from './apps/api/program-data.ts';
+export { stepwise, sumwise, type Ask, type Steps, type StepState } from './engine/program/steps.ts';
+export { walkPasses, type Passes } from './engine/program/passes.ts';
+export type { Parts, Plain } from './engine/program/pass-state.ts';
+export { createSchedule, type Schedule } from './engine/scheduler/schedule.ts';
+export { createCoordinator, createShard } from './engine/scheduler/shards.ts';
+export { createCorrelations } from './engine/scheduler/correlations.ts';
+export type { Corpus, Ratings, Samples } from './engine/dataset/dataset.ts';
+export type { DocumentRow } from './engine/dataset/rows/documents.ts';
+export type { RatingRow } from './engine/dataset/rows/ratings.ts';
+export type { Rows, SampleRow } from './engine/dataset/rows/samples.ts';
+export type { TableSpec } from './engine/parameter-server/types.ts';
+export type { TableView } from './engine/parameter-server/views.ts';
+export type { LogLine } from './tools/dashboard/log-line.ts';
 export { SystemError, exitCodeOf, type ErrorCode } from './base/errors.ts';

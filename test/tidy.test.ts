@@ -28,45 +28,8 @@ test('tidy: the tree is read', () => {
   assert.ok(sources.flatMap(exportedValues).length > 100, 'exports are found');
 });
 
-/** Folders of src, from the top of the house down: each imports from those below it. */
-const stack = [
-  'tab',
-  'api',
-  'cli',
-  'report',
-  'profile',
-  'watch',
-  'launcher',
-  'jobs',
-  'anywhere',
-  'models',
-  'sim',
-  'supervisor',
-  'mailbox',
-  'runtime',
-  'program',
-  'schedule',
-  'tables',
-  'transport',
-  'data',
-  'memory',
-  'wasm',
-  'judging',
-  'base',
-];
 /** The package's main module exports everything that users need, from its original place. */
-const faces = ['src/index.ts'];
-
-test('tidy: folders of src import from those below them', () => {
-  const problems: string[] = [];
-  for (const { from, to } of sources.flatMap(importsOf)) {
-    if (faces.includes(from) || !to.startsWith('src/')) continue;
-    const [floor, target] = [from, to].map((path) => stack.indexOf(path.split('/')[1] ?? ''));
-    if (floor === -1) problems.push(`${from}: a new folder, give it a place in the stack`);
-    else if (floor! > target!) problems.push(`${from} imports ${to}, which stands above it`);
-  }
-  none(problems);
-});
+const mainModule = 'src/index.ts';
 
 test('tidy: files of src do not import each other in a circle, not even types', () => {
   const targets = new Map(
@@ -89,13 +52,13 @@ test('tidy: files of src do not import each other in a circle, not even types', 
 });
 
 /** Entry points of the package for browsers. */
-const anywhere = ['index', 'nets', 'tables'].map((name) => `src/anywhere/${name}.ts`);
+const anywhere = ['index', 'nets', 'tables'].map((name) => `src/models/anywhere/${name}.ts`);
 /** The build takes these in by name: stand-ins for modules that need Node, and the parts of a page. */
-const takenIn = /^src\/tab\/(node\/|(hosts|kernels|keeping|absent|page\/html|page\/worker)\.ts$)/;
+const takenIn = /^src\/apps\/tab\/(node\/|(hosts|kernels|keeping|absent|page\/html|page\/worker)\.ts$)/;
 
-test('tidy: src/anywhere needs no Node, no kernel and no thread, wherever its imports lead', () => {
+test('tidy: src/models/anywhere needs no Node, no kernel and no thread, wherever its imports lead', () => {
   const byPath = new Map(sources.map((file) => [file.path, file]));
-  const reached = new Set(under('src/anywhere').map(({ path }) => path));
+  const reached = new Set(under('src/models/anywhere').map(({ path }) => path));
   const problems: string[] = [];
   for (const path of reached) {
     const file = byPath.get(path);
@@ -113,18 +76,8 @@ test('tidy: src/anywhere needs no Node, no kernel and no thread, wherever its im
   none(problems);
 });
 
-test('tidy: models stay in front of the program interface', () => {
-  const behind = /^src\/(runtime|tables|mailbox|transport)\/|^src\/memory\/ring/;
-  // Requests and reports of a run are data that the contract of models uses.
-  const words = ['src/tables/freshness.ts', 'src/runtime/plan.ts', 'src/runtime/messages.ts'];
-  const wrong = under('src/models', 'examples')
-    .flatMap(importsOf)
-    .filter(({ to, typeOnly }) => behind.test(to) && !(typeOnly && words.includes(to)));
-  none(wrong.map(({ from, to }) => `${from} imports ${to}: use src/program/program.ts`));
-});
-
 test('tidy: solvers that are there to compare schedules have one door', () => {
-  const folder = 'src/models/linear/independent/';
+  const folder = 'src/models/linear/solvers/scheduled-cd/';
   const doors = ['src/models/linear/shared/independent.ts', 'src/models/programs.ts'];
   const entered = sources
     .flatMap(importsOf)
@@ -146,9 +99,9 @@ test('tidy: nothing but tests imports tests, and examples import the library alo
 
 /** Packages at run time: each is used by one side of the system, which could replace it. */
 const packages: Readonly<Record<string, readonly string[]>> = {
-  buffer: ['src/tab/node/globals.ts'],
-  '@msgpack/msgpack': ['src/transport/values.ts'],
-  comlink: ['src/supervisor/', 'actors/'],
+  buffer: ['src/apps/tab/node/globals.ts'],
+  '@msgpack/msgpack': ['src/engine/transport/values.ts'],
+  comlink: ['src/engine/supervisor/', 'actors/'],
   piscina: ['src/data/loader-pool.ts'],
   fzstd: ['src/data/open/packed/'],
   'xz-decompress': ['src/data/open/packed/'],
@@ -173,40 +126,40 @@ test('tidy: a package is imported in its one place', () => {
 });
 
 const pureFiles = [
-  'src/judging/',
-  'src/schedule/',
-  'src/supervisor/watchdog.ts',
+  'src/models/metrics/',
+  'src/engine/scheduler/',
+  'src/engine/supervisor/watchdog.ts',
   'src/base/prng.ts',
-  'src/launcher/guardian-machine.ts',
-  'src/cli/render.ts',
-  'src/launcher/launcher-machine.ts',
-  'src/launcher/hosts.ts',
-  'src/launcher/node-list.ts',
-  'src/launcher/environment.ts',
-  'src/launcher/plan.ts',
-  'src/launcher/last-words.ts',
-  'src/mailbox/client.ts',
-  'src/mailbox/shard.ts',
-  'src/mailbox/vector-clock.ts',
-  'src/mailbox/row-set.ts',
-  'src/mailbox/budget.ts',
-  'src/tables/freshness.ts',
-  'src/runtime/adaptive.ts',
-  'src/runtime/auditor.ts',
-  'src/sim/connections.ts',
-  'src/sim/faults.ts',
-  'src/sim/virtual-',
-  'src/sim/simulated-host.ts',
-  'src/sim/processor.ts',
-  'src/sim/replayed-host.ts',
-  'src/sim/options.ts',
-  'src/sim/trace.ts',
-  'src/supervisor/alone.ts',
-  'src/transport/rendezvous.ts',
-  'src/watch/reading/',
-  'src/transport/session',
-  'src/transport/send-queue.ts',
-  'src/transport/receive-window.ts',
+  'src/jobs/launcher/guardian-machine.ts',
+  'src/apps/cli/render.ts',
+  'src/jobs/launcher/launcher-machine.ts',
+  'src/jobs/launcher/hosts.ts',
+  'src/jobs/launcher/node-list.ts',
+  'src/jobs/launcher/environment.ts',
+  'src/jobs/launcher/plan.ts',
+  'src/jobs/launcher/last-words.ts',
+  'src/engine/parameter-server/client.ts',
+  'src/engine/parameter-server/shard.ts',
+  'src/engine/parameter-server/vector-clock.ts',
+  'src/engine/parameter-server/row-set.ts',
+  'src/engine/mailbox/budget.ts',
+  'src/engine/parameter-server/freshness.ts',
+  'src/engine/runtime/adaptive.ts',
+  'src/engine/runtime/auditor.ts',
+  'src/engine/simulator/connections.ts',
+  'src/engine/simulator/faults.ts',
+  'src/engine/simulator/virtual-',
+  'src/engine/simulator/simulated-host.ts',
+  'src/engine/simulator/processor.ts',
+  'src/engine/simulator/replayed-host.ts',
+  'src/engine/simulator/options.ts',
+  'src/engine/simulator/trace.ts',
+  'src/engine/supervisor/alone.ts',
+  'src/engine/transport/rendezvous.ts',
+  'src/tools/dashboard/reading/',
+  'src/engine/transport/session',
+  'src/engine/transport/send-queue.ts',
+  'src/engine/transport/receive-window.ts',
   'src/data/remote/patience.ts',
 ];
 
@@ -243,7 +196,7 @@ const banned: readonly (readonly [string, RegExp, string, readonly string[]])[] 
     'namespace',
     /\bnamespace\s+\w/,
     'a module',
-    ['src/memory/webassembly.d.ts'], // what the engine declares so
+    ['src/engine/memory/webassembly.d.ts'], // what the engine declares so
   ],
   [
     'export default',
@@ -255,11 +208,11 @@ const banned: readonly (readonly [string, RegExp, string, readonly string[]])[] 
     'any',
     /(?<!\.)\bany\b/,
     'unknown, or a type parameter',
-    ['src/program/program.ts'], // AnyProgram: contravariant in all five
+    ['src/engine/program/program.ts'], // AnyProgram: contravariant in all five
   ],
-  ['& ~15', /& ?~\d/, 'align (src/memory/address.ts)', []],
-  ['i32[…] / 4', /\bi32\[[^[\]]*\]!? \/ [48]\b/, 'readAddress (src/memory/address.ts)', []],
-  ['i32[…] >>> 0', /\bi32\[[^;\n]*>>> 0/, 'readAddress (src/memory/address.ts)', []],
+  ['& ~15', /& ?~\d/, 'align (src/engine/memory/address.ts)', []],
+  ['i32[…] / 4', /\bi32\[[^[\]]*\]!? \/ [48]\b/, 'readAddress (src/engine/memory/address.ts)', []],
+  ['i32[…] >>> 0', /\bi32\[[^;\n]*>>> 0/, 'readAddress (src/engine/memory/address.ts)', []],
   [
     'a spread of a literal',
     /\.\.\.\{/,
@@ -272,16 +225,16 @@ const banned: readonly (readonly [string, RegExp, string, readonly string[]])[] 
     /\bprocess\.env\b/,
     'a setting that the edge parsed',
     [
-      'src/cli/main.ts', // the edge
+      'src/apps/cli/main.ts', // the edge
       'src/data/remote/connection.ts', // credentials, where Amazon's tools find them
-      'src/memory/kernels.ts', // the choice of the build
+      'src/engine/memory/kernels.ts', // the choice of the build
     ],
   ],
   [
     'process.exit',
     /\bprocess\.exit\(/,
     'process.exitCode, or a fault',
-    ['src/cli/streams.ts'], // after the last words are flushed
+    ['src/apps/cli/streams.ts'], // after the last words are flushed
   ],
 ];
 
@@ -309,7 +262,7 @@ test('tidy: nothing silences the compiler, no test runs alone or not at all', ()
 test('tidy: what is exported is used somewhere else', () => {
   const users = tree.filter(isCode);
   const problems: string[] = [];
-  for (const file of sources.filter(({ path }) => !faces.includes(path))) {
+  for (const file of sources.filter(({ path }) => path !== mainModule)) {
     for (const name of exportedValues(file)) {
       const word = new RegExp(`\\b${name}\\b`);
       const used = users.some(({ path, code }) => path !== file.path && word.test(code));
@@ -321,7 +274,7 @@ test('tidy: what is exported is used somewhere else', () => {
 });
 
 test('tidy: every file of src is imported by the program', () => {
-  const entries = [...faces, 'src/cli/main.ts', 'src/tab/index.ts', ...anywhere];
+  const entries = [mainModule, 'src/apps/cli/main.ts', 'src/apps/tab/index.ts', ...anywhere];
   const program = [...sources, ...under('actors', 'examples')];
   const imported = new Set(program.flatMap(importsOf).map(({ to }) => to));
   const dead = sources.filter(

@@ -86,7 +86,7 @@ function gramDense(
  *   spacing   rows with h < spacing are subsampled: each time their h add up to `spacing`, one row is added
  *             with this weight. 0: no subsampling
  *   G         the packed lower triangle of k × k f32
- *   work      2 (d + 16) · 4 + (d + 2) · 8 bytes; for dense rows as in src/memory/products.ts
+ *   work      2 (d + 16) · 4 + (d + 2) · 8 bytes; for dense rows as in src/models/core/work-sizes.ts
  */
 export function logistic_gram(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, spacing: f64, h: usize, map: usize, k: i32,

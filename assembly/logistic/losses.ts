@@ -10,7 +10,7 @@
 //   TUBE       max(0, |y − η| − ε)²
 //
 // All are convex in η with infimum 0. So the dual point u = c f′ has a finite value, f − u (η − o), which bounds the
-// optimum (src/models/linear/logistic/solver/certificate.ts).
+// optimum (src/models/linear/solvers/newton/certificate.ts).
 import { exp64, log1p64, log64 } from '../math';
 import { addRow, columnsOf, dotRow, pairsOf, valuesOf } from './row';
 

@@ -155,7 +155,7 @@ function assignDense(
  *   weights   row weights for `sums` (f64), or 0 for weights of 1
  *   first     −1, or the index of the first centre if these centres extend an earlier set. In that case only
  *             Σ near is added to `sums`
- *   work      2 · (d + 16) · 4 + rowBytes bytes; for dense rows as in src/memory/products.ts
+ *   work      2 · (d + 16) · 4 + rowBytes bytes; for dense rows as in src/models/core/work-sizes.ts
  */
 export function kmeans_assign(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, rowBytes: usize, w: usize, norms: usize,

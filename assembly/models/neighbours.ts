@@ -189,7 +189,7 @@ function findWide(
 /**
  * Finds the k nearest of points [first, last) for each of `count` rows, and merges them into the rows' lists. Lists
  * start filled with {infinity, −1}. Ties go to the earlier point. own: for each row, the index (i32) of a point to
- * skip, or 0 to skip none. work: as in src/memory/products.ts.
+ * skip, or 0 to skip none. work: as in src/models/core/work-sizes.ts.
  */
 export function near_find(
   count: i32, d: i32, rows: usize, first: i32, last: i32, points: usize, own: usize, k: i32, lists: usize, work: usize,

@@ -1,4 +1,4 @@
-// Microbenchmarks of the machine's peak rates, timed by src/profile/limits.ts. They are a separate module, so that no
+// Microbenchmarks of the machine's peak rates, timed by src/tools/profiler/limits.ts. They are a separate module, so that no
 // run loads them.
 import { madd } from '../simd';
 

@@ -59,7 +59,7 @@ function share(K: i32, link: i32, scores: usize, judges: f32, to: usize): void {
 /**
  * Writes the predicted class of each of `count` rows (i32), and its K probabilities (f32). Adds four numbers to
  * `sums` (f64): Σ −log p of the labels, number of rows whose label is a class of the model, number of misclassified
- * rows, number of rows. The loss clips p at EPSILON, as src/judging/classes.ts does. With VOTES, it counts at least
+ * rows, number of rows. The loss clips p at EPSILON, as src/models/metrics/classes.ts does. With VOTES, it counts at least
  * `votesMin` votes for a label; that is 0 for the log loss.
  */
 export function trees_classes(

@@ -1,12 +1,12 @@
 // The memory of the kernel benchmarks and data in it: the same numbers as bench/native/bench.h
 // makes.
-import { createMemory } from '../../src/memory/arena.ts';
+import { createMemory } from '../../src/engine/memory/arena.ts';
 import {
   chooseVariant,
   compileKernels,
   instantiate,
   type KernelVariant,
-} from '../../src/memory/kernels.ts';
+} from '../../src/engine/memory/kernels.ts';
 
 const BYTES = 256 * 2 ** 20;
 

@@ -12,7 +12,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { assert } from '../../src/base/assert.ts';
-import { parse } from '../../src/cli/arguments/parse.ts';
+import { parse } from '../../src/apps/cli/arguments/parse.ts';
 import type { JobHooks } from '../../src/jobs/job.ts';
 import { trainJob } from '../../src/jobs/train.ts';
 import { catalogue } from '../../src/models/catalogue.ts';

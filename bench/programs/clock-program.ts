@@ -1,6 +1,6 @@
 // A program that only ticks: clocks with nothing to send, or with a whole table of deltas. Reports
 // the time of its clocks.
-import { defineProgram, type PartitionWork } from '../../src/program/program.ts';
+import { defineProgram, type PartitionWork } from '../../src/engine/program/program.ts';
 
 type Options = { readonly clocks: number; readonly rows: number; readonly columns: number };
 type State = { readonly times: number[]; readonly bytes: number[] };

@@ -1,11 +1,11 @@
 // Passes over the samples by column with only the products that every solver of a linear model repeats, X'v and X
 // a. Reports the cost of a pass for each worker, the least of each partition's passes, and the median time from
 // pass to pass.
-import { partitionRows } from '../../src/models/rows.ts';
+import { partitionRows } from '../../src/models/core/parallel/rows.ts';
 import { addColumns, dots, openColumns } from '../../src/models/linear/shared/columns.ts';
 import type { Columns } from '../../src/models/linear/shared/column-file.ts';
-import type { Samples } from '../../src/data/dataset.ts';
-import { defineProgram, type PartitionWork, type PushContext } from '../../src/program/program.ts';
+import type { Samples } from '../../src/engine/dataset/dataset.ts';
+import { defineProgram, type PartitionWork, type PushContext } from '../../src/engine/program/program.ts';
 
 type Options = { readonly repeats: number };
 type Own = { readonly columns: Columns; readonly v: number; readonly a: number; leastMs: number };

@@ -1,8 +1,8 @@
 // mlr by SGD whose pushes take a given time, on hosts that stall: in every other window of four
 // clocks' time one host, drawn at random, does nothing. All hosts read the same wall clock.
 import { createPrng } from '../../src/base/prng.ts';
-import { mlrSgd, type MlrSgdOptions } from '../../src/models/linear/mlr/sgd.ts';
-import { defineProgram, type PartitionWork } from '../../src/program/program.ts';
+import { mlrSgd, type MlrSgdOptions } from '../../src/models/linear/solvers/sgd/program.ts';
+import { defineProgram, type PartitionWork } from '../../src/engine/program/program.ts';
 
 type Options = MlrSgdOptions & {
   readonly pushMs: number;

@@ -30,7 +30,7 @@ type Parts = {
   readonly places?: Readonly<Record<string, string>>;
 };
 
-/** Matches the temporary folder that a host gets over ssh: see src/launcher/remote/bootstrap.ts. */
+/** Matches the temporary folder that a host gets over ssh: see src/jobs/launcher/remote/bootstrap.ts. */
 const passing = /[\\/]perpetuum-host-[^\\/]+[\\/]build[\\/]dist[\\/]/;
 
 /** The name of a part contains the hash of its text. */

@@ -1,7 +1,7 @@
 // Errors that users can meet, their codes, and the exit codes of the command line. Bugs are assertions, and failure
 // to converge is a result: neither belongs here.
 
-/** All codes: src/cli/arguments/error-meanings.ts explains them. */
+/** All codes: src/apps/cli/arguments/error-meanings.ts explains them. */
 export type ErrorCode =
   | 'ERR_INTERNAL'
   | 'ERR_PROGRAM'

@@ -1,8 +1,8 @@
 // Numeric labels in float64. Kernels read labels as f32 (`SampleBlock.target`); loaders also keep them as given
 // (`SampleBlock.exact`). Metrics use these, and a training subtracts the labels' offset from them before it rounds.
-import type { Arena } from '../memory/arena.ts';
-import type { SampleBlock, Samples } from './dataset.ts';
-import { sumOf } from './lists.ts';
+import type { Arena } from '../engine/memory/arena.ts';
+import type { SampleBlock, Samples } from '../engine/dataset/dataset.ts';
+import { sumOf } from '../base/lists.ts';
 
 /** The numeric labels of a block, without a copy. */
 export function viewLabels(

@@ -2,7 +2,7 @@
 // One more thread would cost 25 ms of processor time, more than parsing a small file.
 import { limits } from '../base/limits.ts';
 import type { Fault } from '../base/errors.ts';
-import type { Arena } from '../memory/arena.ts';
+import type { Arena } from '../engine/memory/arena.ts';
 import type { LoaderPool } from './loader-pool.ts';
 import type { Failure, LoaderTask, ResultOf } from './tasks.ts';
 

@@ -5,8 +5,8 @@
 //   offset   a round number near the median, if the labels lie so far from 0 that 32 bits would lose their differences
 import { joined } from '../base/joined.ts';
 import { sortWeighted } from '../base/weighted-quantile.ts';
-import type { Arena } from '../memory/arena.ts';
-import type { LabelScaling, Samples } from './dataset.ts';
+import type { Arena } from '../engine/memory/arena.ts';
+import type { LabelScaling, Samples } from '../engine/dataset/dataset.ts';
 import { viewLabels } from './exact-labels.ts';
 
 /** Labels get an offset if their median is more than this many scales from 0. Below it, f32 resolves 1e-4 scales. */

@@ -1,7 +1,7 @@
 // Ratings from files: triples `user item rating`, or a Matrix Market coordinate matrix. Every host reads all ratings:
 // a host can tell which ratings it needs only after counting the ratings of each user and item.
-import type { RatingNames, Ratings } from './dataset.ts';
-import { leastOf, mostOf, sumOf } from './lists.ts';
+import type { RatingNames, Ratings } from '../engine/dataset/dataset.ts';
+import { leastOf, mostOf, sumOf } from '../base/lists.ts';
 import { extendRatings } from './load/extend-ids.ts';
 import { probeFiles, requireFormat, requireRows } from './load/files.ts';
 import { houseRows, isDecided } from './load/housing.ts';
@@ -21,7 +21,7 @@ import { mergedNotes, type Way } from './pairs.ts';
 import { spanMax } from './probe/ratings.ts';
 import { timesFrom } from './probe/roles.ts';
 import type { Format, RatingsShape, Probes } from './probe/shapes.ts';
-import { freeBytes } from './spill/places.ts';
+import { freeBytes } from '../engine/dataset/spill/places.ts';
 
 export type LoadedRatings = Ratings & {
   readonly format: Format;

@@ -4,17 +4,17 @@
 //   pool:        head      parse kernels                                      renumber, widen
 import { attempt } from '../base/attempt.ts';
 import { SystemError } from '../base/errors.ts';
-import { headOf } from './bytes.ts';
+import { headOf } from '../base/files/bytes.ts';
 import { listedImages, type ListedImage } from './images/table.ts';
 import { probeFiles, requireFormat } from './load/files.ts';
 import { withSession, type Host, type Session } from './load/session.ts';
 import { textColumn } from './open/parts.ts';
-import { cellName, mapColumns, ownColumns, type Schema } from './table/schema.ts';
+import { cellName, mapColumns, ownColumns, type Schema } from '../engine/dataset/schema.ts';
 import type { Format, Probe } from './probe/shapes.ts';
 import type { SamplesOptions, LoadedSamples } from './load/sample-options.ts';
 import type { IdxArrays } from './tasks.ts';
-import { sumOf } from './lists.ts';
-import { clearWeightColumn } from './rows/columns.ts';
+import { sumOf } from '../base/lists.ts';
+import { clearWeightColumn } from '../engine/dataset/rows/columns.ts';
 import { tellIdle } from './open/look.ts';
 import { checkOffsetFormat, findLostDigits, subtractsOffsets } from './load/rounded-formats.ts';
 import { listOffsets } from './offsets/saved.ts';

@@ -4,7 +4,7 @@
 import { Piscina } from 'piscina';
 import { assert } from '../base/assert.ts';
 import { limits } from '../base/limits.ts';
-import type { Arena } from '../memory/arena.ts';
+import type { Arena } from '../engine/memory/arena.ts';
 import type { LoaderData } from './parse/thread.ts';
 import type { Failure, LoaderTask, ResultOf } from './tasks.ts';
 

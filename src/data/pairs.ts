@@ -5,11 +5,11 @@
 //
 // Users are processed in batches, sized so that their arrays fit into memory and are not much larger than the caches.
 import type { Range } from '../base/ranges.ts';
-import { allocateCleared, type Arena } from '../memory/arena.ts';
-import type { Kernels } from '../memory/signatures.ts';
-import type { Ratings } from './dataset.ts';
-import { triple, ownRatingReader, type Column } from './rows/rating-reader.ts';
-import { mostOf, sumOf } from './lists.ts';
+import { allocateCleared, type Arena } from '../engine/memory/arena.ts';
+import type { Kernels } from '../engine/memory/signatures.ts';
+import type { Ratings } from '../engine/dataset/dataset.ts';
+import { triple, ownRatingReader, type Column } from '../engine/dataset/rows/rating-reader.ts';
+import { mostOf, sumOf } from '../base/lists.ts';
 import { call } from './parse/thread.ts';
 
 /** Ways to merge repeated ratings. The index is the kernel's `how` argument. */

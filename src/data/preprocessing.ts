@@ -1,7 +1,7 @@
 // The fitted preprocessing of a training set: everything that turns later data into the numbers that the model was
 // trained on. It is fitted once, when the training set is loaded, is never changed, and is saved among the model's
 // facts. Readers take it as their `like` option. A training set is its own preprocessing.
-import type { Corpus, Dataset, Ratings, Samples } from './dataset.ts';
+import type { Corpus, Dataset, Ratings, Samples } from '../engine/dataset/dataset.ts';
 
 type Variants = {
   readonly samples: Pick<

@@ -20,14 +20,14 @@ import type { Range } from '../base/ranges.ts';
 import type { Rules } from './parse/rules.ts';
 import type { FileForm, Probe, MtxShape } from './probe/shapes.ts';
 import type { ErrorCode } from '../base/errors.ts';
-import type { ImageShape, RatingNames, SampleBlock } from './dataset.ts';
+import type { ImageShape, RatingNames, SampleBlock } from '../engine/dataset/dataset.ts';
 import type { Violation } from './parse/codes.ts';
-import type { SpillFile } from './spill/places.ts';
-import type { ByteSource } from './bytes.ts';
+import type { SpillFile } from '../engine/dataset/spill/places.ts';
+import type { ByteSource } from '../base/files/bytes.ts';
 import type { Packing } from '../base/packings.ts';
-import type { NamedArguments, KernelName } from '../memory/signatures.ts';
+import type { NamedArguments, KernelName } from '../engine/memory/signatures.ts';
 import type { Paired, Pairs } from './pairs.ts';
-import { readerArguments } from '../memory/reader-arguments.ts';
+import { readerArguments } from '../engine/memory/reader-arguments.ts';
 
 export type LoaderTask =
   | ProbeTask
@@ -429,7 +429,7 @@ export type StepsTask = {
   readonly kind: 'steps';
   readonly control: SharedArrayBuffer;
   readonly steps: readonly Step[];
-  /** The file that may hold the rows' values: see spill/places.ts. */
+  /** The file that may hold the rows' values: see ../engine/dataset/spill/places.ts. */
   readonly spill?: SpillFile | undefined;
 };
 

@@ -1,11 +1,11 @@
 // Decides whether to standardise columns. Table columns have different units: a salary is not more important than an
 // age because its numbers are larger. The command line standardises by default, unless all columns share one unit, or
 // --lambda gives a penalty in the columns' units.
-import type { Dataset, Samples } from '../data/dataset.ts';
-import type { Session, LooseModel } from '../models/contract/model.ts';
-import { weightOf } from '../models/contract/weighing.ts';
-import { areOfOneUnit, isOfOneScale, spreadOf, tellOfScales } from '../models/moments.ts';
-import { arePixels } from '../models/nets/pixels.ts';
+import type { Dataset, Samples } from '../engine/dataset/dataset.ts';
+import type { Session, LooseModel } from '../models/core/model.ts';
+import { weightOf } from '../models/core/weighing.ts';
+import { areOfOneUnit, isOfOneScale, spreadOf, tellOfScales } from '../models/core/parallel/moments.ts';
+import { arePixels } from '../models/core/pixels.ts';
 import type { TrainJob } from './job.ts';
 
 type Trained = { readonly model: Pick<LooseModel, 'purpose'>; readonly data: Dataset };

@@ -2,12 +2,12 @@
 import { unreachable } from '../base/assert.ts';
 import { SystemError } from '../base/errors.ts';
 import { soloWorld } from '../base/world.ts';
-import type { Dataset } from '../data/dataset.ts';
-import type { Session, TrainedModel } from '../models/contract/model.ts';
-import type { ReadsRows } from '../models/contract/saved.ts';
-import { unusedWith } from '../models/contract/unused.ts';
+import type { Dataset } from '../engine/dataset/dataset.ts';
+import type { Session, TrainedModel } from '../models/core/model.ts';
+import type { ReadsRows } from '../models/store/saved.ts';
+import { unusedWith } from '../models/core/unused.ts';
 import { loadModels, type AnyModel } from '../models/registry.ts';
-import type { JobHost } from '../supervisor/host.ts';
+import type { JobHost } from '../engine/supervisor/host.ts';
 import { openSession, withHost } from './housing.ts';
 import { readCorpus, readRatings, readSamples, withLoaders, type Reading } from './input.ts';
 import type { JobHooks, PredictJob } from './job.ts';

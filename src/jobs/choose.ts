@@ -1,8 +1,8 @@
 // `train auto`: picks the model that suits the data best, and continues the job as if it had been requested.
 import type { Choice, Chooser } from '../models/auto/model.ts';
-import type { Model, TrainRequest } from '../models/contract/model.ts';
-import { defaultsOf, type ModelOptions } from '../models/contract/options.ts';
-import type { Samples } from '../data/dataset.ts';
+import type { Model, TrainRequest } from '../models/core/model.ts';
+import { defaultsOf, type ModelOptions } from '../models/core/options.ts';
+import type { Samples } from '../engine/dataset/dataset.ts';
 import { openSession } from './housing.ts';
 import type { TrainJob } from './job.ts';
 import { readFor, type Read } from './reading.ts';

@@ -5,8 +5,8 @@ import { limits } from '../base/limits.ts';
 import type { ClusterPlace } from '../base/place.ts';
 import { together } from '../base/together.ts';
 import type { World } from '../base/world.ts';
-import { plainSending } from '../runtime/plan.ts';
-import type { Host } from '../supervisor/host.ts';
+import { plainSending } from '../engine/runtime/plan.ts';
+import type { Host } from '../engine/supervisor/host.ts';
 import { renamed } from './job-files.ts';
 import type { JobHooks, TrainJob } from './job.ts';
 

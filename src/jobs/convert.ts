@@ -3,24 +3,24 @@
 import { readFile, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { SystemError } from '../base/errors.ts';
-import { arrived, writeSafetensors } from '../data/safetensors.ts';
-import { isAddress } from '../data/remote/address.ts';
-import { makeFolder, openWhole, writeWhole } from '../data/written/file.ts';
-import type { Arena } from '../memory/arena.ts';
-import { whileReserved } from '../models/contract/model-folder.ts';
-import { saveModel } from '../models/contract/saved.ts';
-import { requireOne } from '../models/contract/targets.ts';
-import { checkStored, tensorsOf } from '../models/contract/stored.ts';
-import type { TrainedModel } from '../models/contract/model.ts';
+import { arrived, writeSafetensors } from '../models/store/safetensors.ts';
+import { isAddress } from '../base/files/address.ts';
+import { makeFolder, openWhole, writeWhole } from '../base/files/file.ts';
+import type { Arena } from '../engine/memory/arena.ts';
+import { whileReserved } from '../models/store/model-folder.ts';
+import { saveModel } from '../models/store/saved.ts';
+import { requireOne } from '../models/core/targets.ts';
+import { checkStored, tensorsOf } from '../models/store/stored.ts';
+import type { TrainedModel } from '../models/core/model.ts';
 import { findModel } from '../models/registry.ts';
 import { treesState, treeTensors, type TreesFacts } from '../models/trees/stored.ts';
-import { isLightgbm, readLightgbm } from '../models/trees/lightgbm/read.ts';
-import { readXgboost } from '../models/trees/xgboost/read.ts';
-import { writeXgboost } from '../models/trees/xgboost/write.ts';
+import { isLightgbm, readLightgbm } from '../models/interop/lightgbm/read.ts';
+import { readXgboost } from '../models/interop/xgboost/read.ts';
+import { writeXgboost } from '../models/interop/xgboost/write.ts';
 import type { ConvertJob, JobDone, JobHooks } from './job.ts';
 import { openModel } from './saved-model.ts';
 import { withHost } from './housing.ts';
-import { getLabelOffset } from '../models/contract/label-offset.ts';
+import { getLabelOffset } from '../models/core/label-offset.ts';
 import { listOffsets } from '../data/offsets/saved.ts';
 
 declare const PERPETUUM_VERSION: string;
@@ -108,14 +108,14 @@ async function writeOther(
   }
   const { floats, integers } = openTensors(arena, trained);
   if (!isNet) {
-    const { writeTableModel } = await import('../models/onnx/table-models.ts');
+    const { writeTableModel } = await import('../models/interop/onnx/table-models.ts');
     const find = { floats: (name: string) => floats(name).values, integers };
     return write(writeTableModel(trained, find, PERPETUUM_VERSION));
   }
-  const { writeOnnx } = await import('../models/nets/onnx.ts');
+  const { writeOnnx } = await import('../models/interop/onnx/nets.ts');
   const network = facts as Parameters<typeof writeOnnx>[0];
   if (isOnnx) return write(writeOnnx(network, floats, PERPETUUM_VERSION));
-  const { sequentialTensors } = await import('../models/nets/sequential.ts');
+  const { sequentialTensors } = await import('../models/interop/pytorch.ts');
   await makeFolder(dirname(resolve(to)));
   const file = await openWhole(to, to);
   try {
@@ -134,7 +134,7 @@ const onnxBegins = 8;
 async function readOther(from: string): Promise<OtherModel> {
   const bytes = await readFile(from);
   if (bytes[0] === onnxBegins || from.endsWith('.onnx')) {
-    return (await import('../models/onnx/read/model.ts')).readOnnx(from, bytes);
+    return (await import('../models/interop/onnx/read/model.ts')).readOnnx(from, bytes);
   }
   const text = bytes.toString();
   if (!isLightgbm(text) && !/^\s*\{/.test(text)) {

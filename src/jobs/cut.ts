@@ -1,7 +1,7 @@
 // Decides whether a multi-host job reads its data again, with the number of partitions that the model prefers. That
 // number depends on the data size, which is known only after the first read. With one partition, rank 0 trains alone.
 import { together } from '../base/together.ts';
-import type { Samples } from '../data/dataset.ts';
+import type { Samples } from '../engine/dataset/dataset.ts';
 import type { Begun } from './checkpoint/checkpoint.ts';
 import { needOf, type Training } from './memory/need.ts';
 import { roomOf, rowBytes } from './memory/room.ts';

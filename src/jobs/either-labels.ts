@@ -1,10 +1,10 @@
 // Decides whether labels are classes or numbers, if the options do not say. Labels are first read as classes, unless
-// the first rows of a table have fractions. If they then look like numbers (models/contract/label-shape.ts), the files
+// the first rows of a table have fractions. If they then look like numbers (core/label-shape.ts), the files
 // are read again.
 import { SystemError } from '../base/errors.ts';
 import { loadSamples } from '../data/load-samples.ts';
-import { shapeOfLabels, type LabelShape } from '../models/contract/label-shape.ts';
-import { TEXT_SHARE, valuesIn, valuesOfLabels } from '../models/contract/label-values.ts';
+import { shapeOfLabels, type LabelShape } from '../models/core/label-shape.ts';
+import { TEXT_SHARE, valuesIn, valuesOfLabels } from '../models/core/label-values.ts';
 import type { LoadedSamples, SamplesOptions, KindOf } from '../data/load/sample-options.ts';
 import type { Note } from '../data/tasks.ts';
 import { canReadAgain } from './read-again.ts';

@@ -1,7 +1,7 @@
 // The explain job: explains a saved model, or its prediction for a row.
 import { SystemError } from '../base/errors.ts';
-import type { Dataset, Samples } from '../data/dataset.ts';
-import { modelIn, targetsIn } from '../models/contract/targets.ts';
+import type { Dataset, Samples } from '../engine/dataset/dataset.ts';
+import { modelIn, targetsIn } from '../models/core/targets.ts';
 import { explainModel } from '../models/explain/explain.ts';
 import type { Explanation } from '../models/explain/explanation.ts';
 import { readFiles, withModel, type AppliedModel } from './applied-model.ts';

@@ -2,7 +2,7 @@
 import type { EarlyEnd } from '../base/signals.ts';
 import { toldByFirst } from '../base/together.ts';
 import type { World } from '../base/world.ts';
-import type { JobHost } from '../supervisor/host.ts';
+import type { JobHost } from '../engine/supervisor/host.ts';
 import type { JobHooks, TrainDone } from './job.ts';
 
 /** Broadcasts the request of rank `from` to end early. Resolves to undefined if a host is lost or the job ends. */

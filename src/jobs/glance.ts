@@ -1,11 +1,11 @@
 // A preview of predictions for the terminal: the few rows most likely to be in the class of interest.
 import { lastItem } from '../base/assert.ts';
-import { percent } from '../judging/words.ts';
-import { chanceName } from '../judging/wanted.ts';
+import { percent } from '../models/metrics/words.ts';
+import { chanceName } from '../models/metrics/wanted.ts';
 import { isTotalName } from '../data/probe/below.ts';
-import type { Schema } from '../data/table/schema.ts';
-import type { TrainedModel } from '../models/contract/model.ts';
-import type { ClassPredictions, Predictions } from '../models/contract/predictions.ts';
+import type { Schema } from '../engine/dataset/schema.ts';
+import type { TrainedModel } from '../models/core/model.ts';
+import type { ClassPredictions, Predictions } from '../models/core/predictions.ts';
 import { columnsOf, predictionLines, type RowNames } from './predictions.ts';
 
 export type Glance = {

@@ -2,14 +2,14 @@
 // on all rows.
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
-import { countOf, type Dataset, type Samples } from '../data/dataset.ts';
-import { partsOf } from '../data/rows/parts.ts';
-import { ratingRows } from '../data/rows/ratings.ts';
-import { withTarget } from '../data/targets.ts';
-import { chooseThreshold, type Wish } from '../judging/operating-point.ts';
-import { metricsIn, type Report } from '../judging/report.ts';
-import { crossSplits, holdBack, type RowFacts, type Split } from '../judging/splits.ts';
-import { decisiveOf, meansOf } from '../judging/worth.ts';
+import { countOf, type Dataset, type Samples } from '../engine/dataset/dataset.ts';
+import { partsOf } from '../engine/dataset/rows/parts.ts';
+import { ratingRows } from '../engine/dataset/rows/ratings.ts';
+import { withTarget } from '../engine/dataset/targets.ts';
+import { chooseThreshold, type Wish } from '../models/metrics/operating-point.ts';
+import { metricsIn, type Report } from '../models/metrics/report.ts';
+import { crossSplits, holdBack, type RowFacts, type Split } from '../models/metrics/splits.ts';
+import { decisiveOf, meansOf } from '../models/metrics/worth.ts';
 import {
   decidedAt,
   evaluateModel,
@@ -19,18 +19,18 @@ import {
   type TrueLabels,
   type Judged,
   type TargetEvaluation,
-} from '../models/contract/evaluate.ts';
-import type { Arena } from '../memory/arena.ts';
-import type { Model, Session, TrainedModel, TrainRequest } from '../models/contract/model.ts';
-import type { Metrics, ModelOptions } from '../models/contract/options.ts';
+} from '../models/core/evaluate.ts';
+import type { Arena } from '../engine/memory/arena.ts';
+import type { Model, Session, TrainedModel, TrainRequest } from '../models/core/model.ts';
+import type { Metrics, ModelOptions } from '../models/core/options.ts';
 import { joined } from '../base/joined.ts';
-import { joinPredictions, type Predictions } from '../models/contract/predictions.ts';
-import { countWeights } from '../models/contract/weighing.ts';
+import { joinPredictions, type Predictions } from '../models/core/predictions.ts';
+import { countWeights } from '../models/core/weighing.ts';
 import { resampleRows } from '../models/resample.ts';
-import { divisionOf, takePart, type Division } from '../models/subset.ts';
+import { divisionOf, takePart, type Division } from '../models/core/subset.ts';
 import { forgetCategories, type Grouping } from './row-groups.ts';
 import { withColumns } from './saving.ts';
-import type { OperatingPoint } from '../judging/wanted.ts';
+import type { OperatingPoint } from '../models/metrics/wanted.ts';
 import type { HeldBack, Unseen } from './unseen-types.ts';
 
 type Tried = Omit<Unseen, 'from' | 'files' | 'learntFrom'> & { readonly folds: number };

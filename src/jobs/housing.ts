@@ -2,9 +2,9 @@
 import { toFault } from '../base/errors.ts';
 import { checkThreads } from '../base/threads.ts';
 import type { World } from '../base/world.ts';
-import { chooseVariant } from '../memory/kernels.ts';
-import type { Session } from '../models/contract/model.ts';
-import type { Host, HostOptions, JobHost } from '../supervisor/host.ts';
+import { chooseVariant } from '../engine/memory/kernels.ts';
+import type { Session } from '../models/core/model.ts';
+import type { Host, HostOptions, JobHost } from '../engine/supervisor/host.ts';
 import { loaderThreads } from './input.ts';
 import type { JobHooks, TrainJob } from './job.ts';
 
@@ -36,13 +36,13 @@ type Housing = Omit<HostOptions, 'loaders' | 'variant'> &
 
 /** Creates a host with threads. Imported lazily, because small jobs do not need one. */
 async function openThreads(options: HostOptions): Promise<JobHost> {
-  const { Host } = await import('../supervisor/host.ts');
+  const { Host } = await import('../engine/supervisor/host.ts');
   return new Host(options);
 }
 
 /** Returns the host if it has its own threads. Only such a host can join others and record runs. */
 export async function withThreads(host: JobHost): Promise<Host | undefined> {
-  const { Host } = await import('../supervisor/host.ts');
+  const { Host } = await import('../engine/supervisor/host.ts');
   return host instanceof Host ? host : undefined;
 }
 

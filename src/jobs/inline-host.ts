@@ -2,8 +2,8 @@
 import { runLoaderTask } from '../data/parse/run.ts';
 import { loaderOn } from '../data/parse/thread.ts';
 import type { LoaderTask } from '../data/tasks.ts';
-import type { CreateTaskRunner, HostOptions, JobHost } from '../supervisor/host.ts';
-import { createThreadlessHost } from '../supervisor/small-host.ts';
+import type { CreateTaskRunner, HostOptions, JobHost } from '../engine/supervisor/host.ts';
+import { createThreadlessHost } from '../engine/supervisor/small-host.ts';
 
 export const createInlineLoader: CreateTaskRunner = ({ memory, layout }, module) => {
   const loader = loaderOn({ memory, module, layout }, 0);

@@ -1,8 +1,8 @@
 // Reads a job's input into a host's memory. The pool of loader threads exists only while the input is read.
 import { unreachable } from '../base/assert.ts';
-import type { Corpus, Dataset, Ratings, Samples, Labelling } from '../data/dataset.ts';
+import type { Corpus, Dataset, Ratings, Samples, Labelling } from '../engine/dataset/dataset.ts';
 import { codesOf } from '../data/table/codes.ts';
-import { ownColumns } from '../data/table/schema.ts';
+import { ownColumns } from '../engine/dataset/schema.ts';
 import { helperPool } from '../data/helper-pool.ts';
 import type { LoaderPool } from '../data/loader-pool.ts';
 import type { Housing } from '../data/load/housing.ts';
@@ -12,13 +12,13 @@ import type { FileForm } from '../data/probe/shapes.ts';
 import { usableCores } from '../base/cores.ts';
 import { limits } from '../base/limits.ts';
 import { bytesToRead } from '../base/small-files.ts';
-import { loadersBeside } from '../memory/layout.ts';
+import { loadersBeside } from '../engine/memory/layout.ts';
 import type { World } from '../base/world.ts';
-import type { Session, TrainedModel } from '../models/contract/model.ts';
-import type { JobHost } from '../supervisor/host.ts';
+import type { Session, TrainedModel } from '../models/core/model.ts';
+import type { JobHost } from '../engine/supervisor/host.ts';
 import { notLastUse } from './spill.ts';
 import { loadEither } from './either-labels.ts';
-import { countText, rowsText } from '../judging/words.ts';
+import { countText, rowsText } from '../models/metrics/words.ts';
 import type { InputOptions, JobHooks } from './job.ts';
 import { labelNote, uniqueLabelsWarning } from './label-note.ts';
 import type { SamplesOptions } from '../data/load/sample-options.ts';

@@ -3,8 +3,8 @@
 import { resolve } from 'node:path';
 import { isProgramPath } from '../base/program-path.ts';
 import { isLanguage } from '../data/corpus/stop-words.ts';
-import { absolutePath, isAddress, refuseAddress, shownAddress } from '../data/remote/address.ts';
-import type { ModelOptions } from '../models/contract/options.ts';
+import { absolutePath, isAddress, refuseAddress, shownAddress } from '../base/files/address.ts';
+import type { ModelOptions } from '../models/core/options.ts';
 import type { InputOptions, Job, JobHooks, TrainJob } from './job.ts';
 
 /** `option`: the option that holds the path; undefined for data and ratings. */

@@ -1,5 +1,5 @@
 // A one-line note on the label column: whether it holds classes or numbers, and which options change that.
-import type { LabelChoice } from '../data/dataset.ts';
+import type { LabelChoice } from '../engine/dataset/dataset.ts';
 
 const SHOWN = 4;
 const SHOWN_CHARACTERS = 20;

@@ -1,7 +1,7 @@
 // Summarises the training data for the user: the label column and the feature columns.
-import type { Dataset } from '../data/dataset.ts';
-import { ownColumns, type Schema, type TargetColumn } from '../data/table/schema.ts';
-import type { TrainedModel } from '../models/contract/model.ts';
+import type { Dataset } from '../engine/dataset/dataset.ts';
+import { ownColumns, type Schema, type TargetColumn } from '../engine/dataset/schema.ts';
+import type { TrainedModel } from '../models/core/model.ts';
 
 type Predicted = {
   /** Name of the predicted column; empty if the file has no names. */

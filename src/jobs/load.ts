@@ -4,17 +4,17 @@ import { SystemError } from '../base/errors.ts';
 import { isProgramPath } from '../base/program-path.ts';
 import { together } from '../base/together.ts';
 import { soloWorld, type World } from '../base/world.ts';
-import type { Dataset, Samples } from '../data/dataset.ts';
-import type { Wish } from '../judging/operating-point.ts';
+import type { Dataset, Samples } from '../engine/dataset/dataset.ts';
+import type { Wish } from '../models/metrics/operating-point.ts';
 import { catalogue } from '../models/catalogue.ts';
-import { checkBeginning } from '../models/contract/begin.ts';
-import type { Model, TrainRequest, LooseModel } from '../models/contract/model.ts';
-import { reserveFolder, type ModelFolder } from '../models/contract/model-folder.ts';
-import { unusedLines } from '../models/contract/unused.ts';
+import { checkBeginning } from '../models/core/begin.ts';
+import type { Model, TrainRequest, LooseModel } from '../models/core/model.ts';
+import { reserveFolder, type ModelFolder } from '../models/store/model-folder.ts';
+import { unusedLines } from '../models/core/unused.ts';
 import type { Chooser } from '../models/auto/model.ts';
 import { findModel, loadModels } from '../models/registry.ts';
-import type { JobHost } from '../supervisor/host.ts';
-import { policyOfHosts } from '../tables/freshness.ts';
+import type { JobHost } from '../engine/supervisor/host.ts';
+import { policyOfHosts } from '../engine/parameter-server/freshness.ts';
 import type { Begun } from './checkpoint/checkpoint.ts';
 import { otherCut } from './cut.ts';
 import { tellingTexts } from './telling-columns.ts';
@@ -87,7 +87,7 @@ async function reserveFolders(
   { rank }: World,
 ): Promise<readonly ModelFolder[]> {
   if (record !== undefined) {
-    await (await import('../runtime/record/directory.ts')).checkRecord(record);
+    await (await import('./recording-files.ts')).checkRecord(record);
   }
   if (out === undefined || rank > 0) return [];
   const folder = await reserveFolder(out);

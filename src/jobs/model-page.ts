@@ -1,11 +1,11 @@
 // Builds a self-contained HTML page that embeds a model and predicts in the browser.
-import { text as script } from '../anywhere/page/client.ts?page';
-import { neededColumns } from '../anywhere/page/predictions.ts';
-import { text as style } from '../anywhere/page/style.css?page';
+import { text as script } from '../models/anywhere/page/client.ts?page';
+import { neededColumns } from '../models/anywhere/page/predictions.ts';
+import { text as style } from '../models/anywhere/page/style.css?page';
 import { pageFile } from '../base/page/document.ts';
 import { escaped } from '../base/page/escaped.ts';
-import type { Schema } from '../data/table/schema.ts';
-import type { ModelCard } from '../models/contract/card.ts';
+import type { Schema } from '../engine/dataset/schema.ts';
+import type { ModelCard } from '../models/store/card.ts';
 
 type Card = Pick<ModelCard, 'model' | 'facts'>;
 

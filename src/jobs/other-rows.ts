@@ -2,14 +2,14 @@
 // without duplicates in the training part. It runs if the table suggests that future rows will be like that, and
 // neither --time nor --group was given. The result is reported only if it is clearly worse.
 import { SystemError } from '../base/errors.ts';
-import type { Samples } from '../data/dataset.ts';
+import type { Samples } from '../engine/dataset/dataset.ts';
 import { isIdName, isTimeName } from '../data/table/names.ts';
-import type { FeatureColumn } from '../data/table/schema.ts';
-import { isWorse, stepsInOrder, tellEachOther } from '../judging/other-rows.ts';
-import type { Report } from '../judging/report.ts';
-import type { Arena } from '../memory/arena.ts';
-import { readTrueLabels } from '../models/contract/evaluate.ts';
-import type { Model, Session, TrainRequest } from '../models/contract/model.ts';
+import type { FeatureColumn } from '../engine/dataset/schema.ts';
+import { isWorse, stepsInOrder, tellEachOther } from '../models/metrics/other-rows.ts';
+import type { Report } from '../models/metrics/report.ts';
+import type { Arena } from '../engine/memory/arena.ts';
+import { readTrueLabels } from '../models/core/evaluate.ts';
+import type { Model, Session, TrainRequest } from '../models/core/model.ts';
 import {
   categoriesOf,
   copiesIn,
@@ -18,7 +18,7 @@ import {
   type Copies,
   type Grouping,
 } from './row-groups.ts';
-import { columnOf } from '../data/rows/columns.ts';
+import { columnOf } from '../engine/dataset/rows/columns.ts';
 import { tryTraining } from './held-back.ts';
 import type { OtherRows } from './unseen-types.ts';
 

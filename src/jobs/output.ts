@@ -1,6 +1,6 @@
 // Writes the lines of a job's result to standard output or a file.
 import { SystemError } from '../base/errors.ts';
-import { openWhole, type WholeFile } from '../data/written/file.ts';
+import { openWhole, type WholeFile } from '../base/files/file.ts';
 import type { JobHooks } from './job.ts';
 
 /** Lines are joined into pieces of about this size. Each piece is one message or write. */

@@ -1,25 +1,25 @@
 // Wraps a user's program as a model, so that it is trained, evaluated and saved like the built-in ones.
 // The metrics of a short-form program come from its sums; for other programs, from the last progress report.
 import { basename } from 'node:path';
-import type { Dataset, Samples } from '../data/dataset.ts';
+import type { Dataset, Samples } from '../engine/dataset/dataset.ts';
 import { partitionsFor } from '../base/world.ts';
-import { checkPlaces } from '../models/contract/extend-model.ts';
-import { beginningWith } from '../models/contract/first-rows.ts';
-import { factsOf, idTensors } from '../models/contract/facts.ts';
-import { auditMetrics, type Model, type Session } from '../models/contract/model.ts';
-import type { TrainedModel, TrainOutcome, TrainRequest } from '../models/contract/model.ts';
-import { specsOf, type ModelOptions } from '../models/contract/options.ts';
-import { keepingOf } from '../models/contract/keeping.ts';
-import { isSpread } from '../models/contract/windows.ts';
-import { declaredBy } from '../models/own/declared.ts';
-import { addShuffling } from '../models/contract/shuffling.ts';
-import { isOwn, unnamed } from '../models/own/define.ts';
-import { readOptions, tableOf } from '../models/own/options.ts';
-import { tablesOf } from '../models/own/scorer.ts';
-import type { AnyProgram } from '../program/program.ts';
-import type { RunResult } from '../supervisor/host.ts';
-import { runWithRests } from '../supervisor/rests.ts';
-import { unhurried } from '../supervisor/unhurried.ts';
+import { checkPlaces } from '../models/core/extend-model.ts';
+import { beginningWith } from '../models/store/first-rows.ts';
+import { factsOf, idTensors } from '../models/core/facts.ts';
+import { auditMetrics, type Model, type Session } from '../models/core/model.ts';
+import type { TrainedModel, TrainOutcome, TrainRequest } from '../models/core/model.ts';
+import { specsOf, type ModelOptions } from '../models/core/options.ts';
+import { keepingOf } from '../models/core/keeping.ts';
+import { isSpread } from '../models/store/windows.ts';
+import { declaredBy } from '../models/custom/declared.ts';
+import { addShuffling } from '../models/core/shuffling.ts';
+import { isOwn, unnamed } from '../models/custom/define.ts';
+import { readOptions, tableOf } from '../models/custom/options.ts';
+import { tablesOf } from '../models/custom/scorer.ts';
+import type { AnyProgram } from '../engine/program/program.ts';
+import type { RunResult } from '../engine/supervisor/host.ts';
+import { runWithRests } from '../engine/supervisor/rests.ts';
+import { unhurried } from '../base/unhurried.ts';
 import { endOf, evaluate, lossAt, predict, readRows, type Own } from './own-runs.ts';
 import { remarkOnLabels, remarkOnRun, tellCause, tensorsOf } from './program-result.ts';
 

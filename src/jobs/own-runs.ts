@@ -2,20 +2,20 @@
 import { SystemError } from '../base/errors.ts';
 import { together } from '../base/together.ts';
 import { partitionsFor, partitionsOf } from '../base/world.ts';
-import { countOf, type Dataset, type Samples } from '../data/dataset.ts';
-import { localData } from '../models/contract/facts.ts';
-import { beginningWith } from '../models/contract/first-rows.ts';
-import type { Session, TrainedModel, TrainOutcome } from '../models/contract/model.ts';
-import type { Metrics } from '../models/contract/options.ts';
-import type { Predictions } from '../models/contract/predictions.ts';
-import { cellsOf, lockStep, totalsOf } from '../models/contract/run.ts';
-import { objectiveOf, type OwnProgram } from '../models/own/define.ts';
-import { partsBuffer, type ReaderOptions } from '../models/own/reader.ts';
-import { scoreSum, type ScorerOptions } from '../models/own/scorer.ts';
-import { passesIn, totalsOf as sumsOf, type ReadRow } from '../models/own/sums.ts';
-import type { AnyProgram } from '../program/program.ts';
-import type { ProgramSource } from '../runtime/plan.ts';
-import type { RunHooks, RunResult } from '../supervisor/host.ts';
+import { countOf, type Dataset, type Samples } from '../engine/dataset/dataset.ts';
+import { localData } from '../models/core/facts.ts';
+import { beginningWith } from '../models/store/first-rows.ts';
+import type { Session, TrainedModel, TrainOutcome } from '../models/core/model.ts';
+import type { Metrics } from '../models/core/options.ts';
+import type { Predictions } from '../models/core/predictions.ts';
+import { cellsOf, lockStep, totalsOf } from '../models/core/run.ts';
+import { objectiveOf, type OwnProgram } from '../models/custom/define.ts';
+import { partsBuffer, type ReaderOptions } from '../models/custom/reader.ts';
+import { scoreSum, type ScorerOptions } from '../models/custom/scorer.ts';
+import { passesIn, totalsOf as sumsOf, type ReadRow } from '../models/custom/sums.ts';
+import type { AnyProgram } from '../engine/program/program.ts';
+import type { ProgramSource } from '../engine/runtime/plan.ts';
+import type { RunHooks, RunResult } from '../engine/supervisor/host.ts';
 
 /** Origin of a program: threads load it from there, and saved models record it. */
 export type Origin = {

@@ -6,7 +6,7 @@ import { isFolder } from '../data/open/paths.ts';
 import { partsOf, refuseParts, type Parts } from '../data/open/parts.ts';
 import type { JobHooks, TrainJob } from './job.ts';
 import { termsOf } from './reading.ts';
-import type { LooseModel } from '../models/contract/model.ts';
+import type { LooseModel } from '../models/core/model.ts';
 
 type Chosen = Pick<TrainJob, 'data' | 'test'> & { readonly note: string };
 

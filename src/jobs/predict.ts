@@ -1,14 +1,14 @@
 // The predict and evaluate jobs: apply a saved model to new data.
 import { basename, dirname, resolve } from 'node:path';
 import { SystemError } from '../base/errors.ts';
-import { countOf, type Dataset, type Ratings, type Samples } from '../data/dataset.ts';
-import { partsOf } from '../data/rows/parts.ts';
-import { writeFailure } from '../data/written/failure.ts';
-import { makeFolder, writeWhole } from '../data/written/file.ts';
-import { predictRows, evaluateModel, type Drawn } from '../models/contract/evaluate.ts';
-import type { Codes, Model, Session, TrainedModel } from '../models/contract/model.ts';
-import { restoreUnits, type CodePredictions } from '../models/contract/predictions.ts';
-import { requireOne } from '../models/contract/targets.ts';
+import { countOf, type Dataset, type Ratings, type Samples } from '../engine/dataset/dataset.ts';
+import { partsOf } from '../engine/dataset/rows/parts.ts';
+import { writeFailure } from '../base/files/failure.ts';
+import { makeFolder, writeWhole } from '../base/files/file.ts';
+import { predictRows, evaluateModel, type Drawn } from '../models/core/evaluate.ts';
+import type { Codes, Model, Session, TrainedModel } from '../models/core/model.ts';
+import { restoreUnits, type CodePredictions } from '../models/core/predictions.ts';
+import { requireOne } from '../models/core/targets.ts';
 import { loadModels } from '../models/registry.ts';
 import { readFiles, withModel, type AppliedModel } from './applied-model.ts';
 import { openGlance } from './glance.ts';
@@ -187,7 +187,7 @@ async function writePage(
   }
   const about = `${basename(modelDirectory)} (${model}) on ${data.map((path) => basename(path)).join(', ')}`;
   // Imported lazily, because the module includes the page's script.
-  const { judgedPage } = await import('../judging/page/html.ts');
+  const { judgedPage } = await import('../models/metrics/page/html.ts');
   try {
     await makeFolder(dirname(resolve(file)));
     await writeWhole(file, what, [judgedPage({ about, command, ...drawn })]);

@@ -8,15 +8,15 @@
 // csv and jsonl include the names of the rows in their file, the prediction, and its probabilities.
 import { printable } from '../base/printable.ts';
 import { dayText } from '../base/day-text.ts';
-import { csvCell } from '../data/written/csv.ts';
-import { chanceName } from '../judging/wanted.ts';
+import { csvCell } from '../base/files/csv.ts';
+import { chanceName } from '../models/metrics/wanted.ts';
 import type {
   Beside,
   CodePredictions,
   NumberPredictions,
   Predictions,
   TargetPredictions,
-} from '../models/contract/predictions.ts';
+} from '../models/core/predictions.ts';
 
 export type PredictionForm = {
   readonly as: 'lines' | 'csv' | 'jsonl';

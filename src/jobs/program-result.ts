@@ -1,12 +1,12 @@
 // Reads the tables of a user's program after its run: converts them to tensors, and warns if nothing was learnt.
 import { SystemError } from '../base/errors.ts';
-import type { Dataset, Labelling } from '../data/dataset.ts';
-import type { Arena } from '../memory/arena.ts';
-import { areNumbers } from '../models/contract/labels.ts';
-import type { Session, Tensor } from '../models/contract/model.ts';
-import type { ModelOptions } from '../models/contract/options.ts';
-import type { RunResult } from '../supervisor/host.ts';
-import { sparseRow } from '../tables/sparse-rows.ts';
+import type { Dataset, Labelling } from '../engine/dataset/dataset.ts';
+import type { Arena } from '../engine/memory/arena.ts';
+import { areNumbers } from '../models/core/labels.ts';
+import type { Session, Tensor } from '../models/core/model.ts';
+import type { ModelOptions } from '../models/core/options.ts';
+import type { RunResult } from '../engine/supervisor/host.ts';
+import { sparseRow } from '../engine/parameter-server/sparse-rows.ts';
 
 type Table = RunResult['plan']['tables'][number];
 

@@ -3,7 +3,7 @@ import { statSync } from 'node:fs';
 import { together } from '../base/together.ts';
 import type { World } from '../base/world.ts';
 import type { SamplesOptions } from '../data/load/sample-options.ts';
-import { placeAt } from '../data/remote/address.ts';
+import { placeAt } from '../base/files/address.ts';
 
 /** True if the file can be read twice. A pipe cannot. */
 export function isLasting(

@@ -1,8 +1,8 @@
 // Reads the data of a training in the form that its model needs.
 import { SystemError } from '../base/errors.ts';
 import { partitionsFor, type World } from '../base/world.ts';
-import { unreadFiles, type Dataset, type Samples } from '../data/dataset.ts';
-import type { Arena } from '../memory/arena.ts';
+import { unreadFiles, type Dataset, type Samples } from '../engine/dataset/dataset.ts';
+import type { Arena } from '../engine/memory/arena.ts';
 import type {
   Model,
   Session,
@@ -10,17 +10,17 @@ import type {
   TrainOutcome,
   TrainRequest,
   LooseModel,
-} from '../models/contract/model.ts';
-import { selectRowColumns } from '../models/contract/row-columns.ts';
+} from '../models/core/model.ts';
+import { selectRowColumns } from '../models/core/row-columns.ts';
 import { savedWanted, withWanted } from './wanted.ts';
-import { columnOf } from '../data/rows/columns.ts';
-import type { JobHost } from '../supervisor/host.ts';
+import { columnOf } from '../engine/dataset/rows/columns.ts';
+import type { JobHost } from '../engine/supervisor/host.ts';
 import { readBoth, withLoaders, type Reading } from './input.ts';
 import { readValidation } from './validation.ts';
 import type { JobHooks, TrainJob } from './job.ts';
 import { housingOf, testHousing } from './memory/training.ts';
 import { validationFiles } from './job-files.ts';
-import { explainOrigin } from '../models/contract/origin.ts';
+import { explainOrigin } from '../models/core/origin.ts';
 
 export type Trainable = LooseModel &
   Pick<Model<Samples>, 'evaluate' | 'predict'> & {

@@ -1,13 +1,13 @@
 // The recommend job: uses a saved model of ratings to find the best items for users, or similar items.
 import { SystemError } from '../base/errors.ts';
 import { printable } from '../base/printable.ts';
-import type { IdTexts, RatingBlock } from '../data/dataset.ts';
+import type { IdTexts, RatingBlock } from '../engine/dataset/dataset.ts';
 import { numbersOf, placeIds, textsByNumber } from '../data/load/ids.ts';
 import type { LoaderPool } from '../data/loader-pool.ts';
-import { ownRatingReader } from '../data/rows/rating-reader.ts';
-import { openRooms } from '../data/rows/rooms.ts';
-import type { OwnRating, Recommended } from '../models/contract/model.ts';
-import type { JobHost } from '../supervisor/host.ts';
+import { ownRatingReader } from '../engine/dataset/rows/rating-reader.ts';
+import { openRooms } from '../engine/dataset/rows/rooms.ts';
+import type { OwnRating, Recommended } from '../models/core/model.ts';
+import type { JobHost } from '../engine/supervisor/host.ts';
 import { notAble, withModel, type AppliedModel } from './applied-model.ts';
 import { readRatings, withLoaders, type Reading } from './input.ts';
 import type { JobDone, JobHooks, RecommendJob } from './job.ts';

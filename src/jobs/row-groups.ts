@@ -1,10 +1,10 @@
 // Groups rows by category, or by equality of all their cells.
-import type { SampleBlock, Samples } from '../data/dataset.ts';
-import type { CategoryColumn, CodeColumn } from '../data/table/schema.ts';
-import type { Arena } from '../memory/arena.ts';
-import { readTrueLabels } from '../models/contract/evaluate.ts';
-import type { Session } from '../models/contract/model.ts';
-import { rowsHere } from '../models/rows.ts';
+import type { SampleBlock, Samples } from '../engine/dataset/dataset.ts';
+import type { CategoryColumn, CodeColumn } from '../engine/dataset/schema.ts';
+import type { Arena } from '../engine/memory/arena.ts';
+import { readTrueLabels } from '../models/core/evaluate.ts';
+import type { Session } from '../models/core/model.ts';
+import { rowsHere } from '../models/core/parallel/rows.ts';
 
 /** A column whose categories group the rows. */
 export type Grouping = CategoryColumn | CodeColumn;
@@ -150,7 +150,7 @@ export async function hashRows(
 ): Promise<HashedRows> {
   const local = { keys: keysOf(arena, data), labels: readTrueLabels(arena, data) };
   if (world.size === 1) return local;
-  const { streamRows } = await import('../models/contract/stream-rows.ts');
+  const { streamRows } = await import('../models/core/stream-rows.ts');
   const length = world.rank === 0 ? data.rows : 0;
   const [keys, labels] = [new Float64Array(length), new Float64Array(length)];
   await streamRows(world, {

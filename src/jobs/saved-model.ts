@@ -4,13 +4,13 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { SystemError } from '../base/errors.ts';
 import { together, type Talk } from '../base/together.ts';
 import type { World } from '../base/world.ts';
-import { isAddress } from '../data/remote/address.ts';
-import { bytesOf } from '../data/tensors.ts';
-import type { Arena } from '../memory/arena.ts';
-import { loadModel, type LoadedModel, type ReadsRows } from '../models/contract/saved.ts';
-import { checkStored } from '../models/contract/stored.ts';
-import type { Tensor, TrainedModel } from '../models/contract/model.ts';
-import { modelsIn, targetsIn } from '../models/contract/targets.ts';
+import { isAddress } from '../base/files/address.ts';
+import { bytesOf } from '../models/store/tensors.ts';
+import type { Arena } from '../engine/memory/arena.ts';
+import { loadModel, type LoadedModel, type ReadsRows } from '../models/store/saved.ts';
+import { checkStored } from '../models/store/stored.ts';
+import type { Tensor, TrainedModel } from '../models/core/model.ts';
+import { modelsIn, targetsIn } from '../models/core/targets.ts';
 import { findModel, type AnyModel } from '../models/registry.ts';
 
 /** Path of a saved model's program: as it was given, or in or beside the model's folder. */

@@ -3,16 +3,16 @@
 //
 //   arrived   the model is trained but not scored yet; it is saved at once if the run is asked to end
 //   finish    saves the model with its scores, at the end
-import type { Dataset } from '../data/dataset.ts';
+import type { Dataset } from '../engine/dataset/dataset.ts';
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
 import type { EarlyEnd } from '../base/signals.ts';
 import type { World } from '../base/world.ts';
-import type { TrainedModel, TrainOutcome } from '../models/contract/model.ts';
-import { saveModel } from '../models/contract/saved.ts';
-import { hashModel } from '../models/contract/weights.ts';
-import { isSpread } from '../models/contract/windows.ts';
-import type { JobHost } from '../supervisor/host.ts';
+import type { TrainedModel, TrainOutcome } from '../models/core/model.ts';
+import { saveModel } from '../models/store/saved.ts';
+import { hashModel } from '../models/store/weights.ts';
+import { isSpread } from '../models/store/windows.ts';
+import type { JobHost } from '../engine/supervisor/host.ts';
 import type { JobHooks, TrainDone, TrainJob } from './job.ts';
 import type { Unseen } from './unseen-types.ts';
 

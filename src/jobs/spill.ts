@@ -1,7 +1,7 @@
 // Removes the files that a job has spilled documents and rows to, after the training or after a failure.
 import { dirname } from 'node:path';
-import type { Dataset } from '../data/dataset.ts';
-import { closeSpill } from '../data/spill/file.ts';
+import type { Dataset } from '../engine/dataset/dataset.ts';
+import { closeSpill } from '../engine/dataset/spill/file.ts';
 
 type Warn = (text: string) => void;
 

@@ -5,13 +5,13 @@
 //   status         the label in other words: "left" where churned is "yes", "active" where it is "no"
 import { shellText } from '../base/format.ts';
 import { limits } from '../base/limits.ts';
-import { cellsOf, type Dataset, type Samples } from '../data/dataset.ts';
+import { cellsOf, type Dataset, type Samples } from '../engine/dataset/dataset.ts';
 import { quoted } from '../data/parse/codes.ts';
-import type { FeatureColumn } from '../data/table/schema.ts';
-import { countText } from '../judging/words.ts';
-import type { Arena } from '../memory/arena.ts';
-import { truthOf } from '../models/contract/evaluate.ts';
-import { columnOf } from '../data/rows/columns.ts';
+import type { FeatureColumn } from '../engine/dataset/schema.ts';
+import { countText } from '../models/metrics/words.ts';
+import type { Arena } from '../engine/memory/arena.ts';
+import { truthOf } from '../models/core/evaluate.ts';
+import { columnOf } from '../engine/dataset/rows/columns.ts';
 import { categoriesOf, cellsIn, visitCells } from './row-groups.ts';
 
 /**

@@ -1,5 +1,5 @@
 // The topics job: lists the topics of a saved model.
-import type { Corpus } from '../data/dataset.ts';
+import type { Corpus } from '../engine/dataset/dataset.ts';
 import { notAble, readFiles, withModel, type AppliedModel } from './applied-model.ts';
 import { withExcerpts } from './input.ts';
 import type { JobDone, JobHooks, TopicsJob } from './job.ts';

@@ -2,11 +2,11 @@
 import { limits } from '../base/limits.ts';
 import { toldByFirst } from '../base/together.ts';
 import type { World } from '../base/world.ts';
-import type { Dataset } from '../data/dataset.ts';
+import type { Dataset } from '../engine/dataset/dataset.ts';
 import type { Choice } from '../models/auto/model.ts';
-import type { TrainedModel } from '../models/contract/model.ts';
-import { isSpread } from '../models/contract/windows.ts';
-import type { Host, JobHost } from '../supervisor/host.ts';
+import type { TrainedModel } from '../models/core/model.ts';
+import { isSpread } from '../models/store/windows.ts';
+import type { Host, JobHost } from '../engine/supervisor/host.ts';
 import { absoluteJob } from './job-files.ts';
 import { withThreads } from './housing.ts';
 import type { Begun, Checkpoint } from './checkpoint/checkpoint.ts';
@@ -53,7 +53,7 @@ const seconds = (fromMs: number, toMs: number) => (toMs - fromMs) / 1000;
 async function writeRecord(job: TrainJob, host: Host, modelHash: string): Promise<void> {
   const { record } = job;
   if (record === undefined) return;
-  const { saveRecord, sizesOf } = await import('../runtime/record/directory.ts');
+  const { saveRecord, sizesOf } = await import('./recording-files.ts');
   const own = absoluteJob(job);
   const { variant, records, world } = host;
   const card = {

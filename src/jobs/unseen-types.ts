@@ -1,7 +1,7 @@
 // The types of evaluations on unseen rows: the request and the result.
-import type { Evaluation } from '../models/contract/evaluate.ts';
-import type { OperatingPoint } from '../judging/wanted.ts';
-import type { Report } from '../judging/report.ts';
+import type { Evaluation } from '../models/core/evaluate.ts';
+import type { OperatingPoint } from '../models/metrics/wanted.ts';
+import type { Report } from '../models/metrics/report.ts';
 
 /** How rows are held out. Without `share` and `folds`, the number of rows decides. */
 export type HeldBack = {

@@ -3,21 +3,21 @@ import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
 import { together } from '../base/together.ts';
 import type { World } from '../base/world.ts';
-import { cellsOf, countOf, type Dataset, type Samples } from '../data/dataset.ts';
-import { partsOf } from '../data/rows/parts.ts';
-import { pointAt, type Wish } from '../judging/operating-point.ts';
-import { evaluateModel, hasReport } from '../models/contract/evaluate.ts';
+import { cellsOf, countOf, type Dataset, type Samples } from '../engine/dataset/dataset.ts';
+import { partsOf } from '../engine/dataset/rows/parts.ts';
+import { pointAt, type Wish } from '../models/metrics/operating-point.ts';
+import { evaluateModel, hasReport } from '../models/core/evaluate.ts';
 import type {
   Model,
   Session,
   TrainedModel,
   TrainOutcome,
   TrainRequest,
-} from '../models/contract/model.ts';
+} from '../models/core/model.ts';
 import { measureTraining, tryTraining } from './held-back.ts';
 import type { TrainJob } from './job.ts';
 import { learntRows, tryOtherRows } from './other-rows.ts';
-import type { OperatingPoint } from '../judging/wanted.ts';
+import type { OperatingPoint } from '../models/metrics/wanted.ts';
 import type { HeldBack, Unseen } from './unseen-types.ts';
 
 /** Any trainable model. Whether it can read the data is checked elsewhere. */

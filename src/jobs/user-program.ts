@@ -8,11 +8,11 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { SystemError } from '../base/errors.ts';
 import { projectFile } from '../base/project-file.ts';
-import type { Samples } from '../data/dataset.ts';
-import type { Model } from '../models/contract/model.ts';
-import { isOwn } from '../models/own/define.ts';
-import { programOf } from '../program/module.ts';
-import type { ProgramModule } from '../program/program.ts';
+import type { Samples } from '../engine/dataset/dataset.ts';
+import type { Model } from '../models/core/model.ts';
+import { isOwn } from '../models/custom/define.ts';
+import { programOf } from '../engine/program/module.ts';
+import type { ProgramModule } from '../engine/program/program.ts';
 import { programModel, type Opened } from './own-model.ts';
 
 const urlOf = (path: string) => pathToFileURL(resolve(path)).href;

@@ -1,7 +1,7 @@
 // Reads the validation rows for early stopping, if an option of the model names their file.
-import type { Dataset, Samples } from '../data/dataset.ts';
-import type { Session } from '../models/contract/model.ts';
-import type { ModelOptions } from '../models/contract/options.ts';
+import type { Dataset, Samples } from '../engine/dataset/dataset.ts';
+import type { Session } from '../models/core/model.ts';
+import type { ModelOptions } from '../models/core/options.ts';
 import type { InputOptions } from './job.ts';
 import { readSamples, withLoaders, type Reading } from './input.ts';
 import { renamedOptions, validationFiles, withRemote } from './job-files.ts';

@@ -1,11 +1,11 @@
 // Finds the class of interest (the positive class) and records it in the training data, for the model to use.
 import { SystemError } from '../base/errors.ts';
-import type { Dataset, Samples } from '../data/dataset.ts';
-import { withTarget } from '../data/targets.ts';
-import { wantedClass } from '../judging/wanted.ts';
-import { countWeights } from '../models/contract/weighing.ts';
-import { rowsOfClasses } from '../models/contract/label-values.ts';
-import type { TrainedModel } from '../models/contract/model.ts';
+import type { Dataset, Samples } from '../engine/dataset/dataset.ts';
+import { withTarget } from '../engine/dataset/targets.ts';
+import { wantedClass } from '../models/metrics/wanted.ts';
+import { countWeights } from '../models/core/weighing.ts';
+import { rowsOfClasses } from '../models/core/label-values.ts';
+import type { TrainedModel } from '../models/core/model.ts';
 
 type Labelled = Parameters<typeof rowsOfClasses>[0];
 type Place = Parameters<typeof rowsOfClasses>[1];

@@ -1,19 +1,19 @@
 // Switches the words of text columns to tf-idf weights if that predicts held-out rows better than plain counts.
 import { limits } from '../base/limits.ts';
-import type { Dataset, Samples } from '../data/dataset.ts';
+import type { Dataset, Samples } from '../engine/dataset/dataset.ts';
 import type { World } from '../base/world.ts';
-import { countText } from '../judging/words.ts';
-import { decisiveOf, worthOf } from '../judging/worth.ts';
-import { weightOf } from '../models/contract/weighing.ts';
-import { pickSampleRows } from '../models/row-sample.ts';
-import { takeSamples } from '../models/subset.ts';
-import type { JobHost } from '../supervisor/host.ts';
+import { countText } from '../models/metrics/words.ts';
+import { decisiveOf, worthOf } from '../models/metrics/worth.ts';
+import { weightOf } from '../models/core/weighing.ts';
+import { pickSampleRows } from '../models/core/row-sample.ts';
+import { takeSamples } from '../models/core/subset.ts';
+import type { JobHost } from '../engine/supervisor/host.ts';
 import { measureTraining } from './held-back.ts';
 import { openSession } from './housing.ts';
 import type { JobHooks, TrainJob } from './job.ts';
 import { readFor, type Read } from './reading.ts';
 import type { FirstModel } from './saved-model.ts';
-import type { LooseModel } from '../models/contract/model.ts';
+import type { LooseModel } from '../models/core/model.ts';
 
 /** Range of row counts for the trial. Fewer rows tell too little; more take too long to read a second time. */
 const [rowsMin, rowsMax] = [200, 50_000];

@@ -1,7 +1,7 @@
 // The library's models by name. The code of a model is loaded when the model is first used. For the command line and
 // help, catalogue.ts has the facts about all models.
-import type { Corpus, Ratings, Samples } from '../data/dataset.ts';
-import type { Model } from './contract/model.ts';
+import type { Corpus, Ratings, Samples } from '../engine/dataset/dataset.ts';
+import type { Model } from './core/model.ts';
 
 /** A model for one kind of data, which its `input` names. */
 export type AnyModel = Model<Samples> | Model<Ratings> | Model<Corpus>;

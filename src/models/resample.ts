@@ -1,10 +1,10 @@
 // Stratified resampling by sample weights: a row from each equal part of the list in which rows are repeated by weight.
 // It lets code that treats all rows alike follow the weights. With whole weights, the result is that of repeated rows.
 import { createPrng } from '../base/prng.ts';
-import { cellsOf, type Samples } from '../data/dataset.ts';
-import type { Arena } from '../memory/arena.ts';
-import { countWeights } from './contract/weighing.ts';
-import { takeSamples } from './subset.ts';
+import { cellsOf, type Samples } from '../engine/dataset/dataset.ts';
+import type { Arena } from '../engine/memory/arena.ts';
+import { countWeights } from './core/weighing.ts';
+import { takeSamples } from './core/subset.ts';
 
 /** Fractional weights are resolved to this many rows for a weight of 1. */
 const RESOLUTION = 4;

@@ -2,13 +2,13 @@
 // and in a program.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { openRows } from '../../src/anywhere/rows.ts';
+import { openRows } from '../../src/models/anywhere/rows.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import { inspectFile } from '../../src/data/inspect.ts';
 import { lineText } from '../../src/data/open/tables/cells.ts';
 import type { ColumnFacts } from '../../src/data/table/facts.ts';
 import { mayHaveCode } from '../../src/data/table/far-values.ts';
-import { cellName, ownColumns } from '../../src/data/table/schema.ts';
+import { cellName, ownColumns } from '../../src/engine/dataset/schema.ts';
 import { numbersOf, put, samplesOf, startHost, type Plain } from '../helpers/loading.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
 

@@ -3,8 +3,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng, type Prng } from '../../src/base/prng.ts';
-import { compileKernels, instantiate, type KernelVariant } from '../../src/memory/kernels.ts';
-import type { Kernels } from '../../src/memory/signatures.ts';
+import { compileKernels, instantiate, type KernelVariant } from '../../src/engine/memory/kernels.ts';
+import type { Kernels } from '../../src/engine/memory/signatures.ts';
 import { all } from '../helpers/long.ts';
 
 const memory = new WebAssembly.Memory({ initial: 256, maximum: 65536, shared: true });

@@ -3,7 +3,7 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Samples } from '../../src/data/dataset.ts';
+import type { Samples } from '../../src/engine/dataset/dataset.ts';
 import { loadSamples } from '../../src/data/load-samples.ts';
 import { idxFile } from '../helpers/data-oracle.ts';
 import {

@@ -2,7 +2,7 @@
 // single row and inspect say the same of them.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { openRows } from '../../src/anywhere/rows.ts';
+import { openRows } from '../../src/models/anywhere/rows.ts';
 import { inspectFile } from '../../src/data/inspect.ts';
 import { lineText } from '../../src/data/open/tables/cells.ts';
 import { numbersOf, put, samplesOf, startHost } from '../helpers/loading.ts';

@@ -2,7 +2,7 @@
 // prediction, and gives the same numbers in a file and alone.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { openRows } from '../../src/anywhere/rows.ts';
+import { openRows } from '../../src/models/anywhere/rows.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import { inspectFile } from '../../src/data/inspect.ts';
 import { lineText } from '../../src/data/open/tables/cells.ts';

@@ -1,8 +1,8 @@
 // Rows of samples as a program without kernels reads them: decoded, from every storage, cut anywhere.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { sampleRows } from '../../src/data/rows/samples.ts';
-import type { Storage } from '../../src/data/dataset.ts';
+import { sampleRows } from '../../src/engine/dataset/rows/samples.ts';
+import type { Storage } from '../../src/engine/dataset/dataset.ts';
 import { withHost } from '../helpers/hosts.ts';
 import { integers, prngOf } from '../helpers/lab.ts';
 import { placeSamples } from '../helpers/models.ts';

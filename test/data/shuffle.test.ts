@@ -3,13 +3,13 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../src/base/limits.ts';
 import type { Range } from '../../src/base/ranges.ts';
-import { denseBlock, plainSamples, type Samples } from '../../src/data/dataset.ts';
+import { denseBlock, plainSamples, type Samples } from '../../src/engine/dataset/dataset.ts';
 import { readExactLabels } from '../../src/data/exact-labels.ts';
-import { sampleRows } from '../../src/data/rows/samples.ts';
+import { sampleRows } from '../../src/engine/dataset/rows/samples.ts';
 import { createRowPermutation } from '../../src/data/shuffle/permutation.ts';
 import { withShuffledRows } from '../../src/data/shuffle/samples.ts';
-import { openArena, type Arena } from '../../src/memory/arena.ts';
-import { planLayout } from '../../src/memory/layout.ts';
+import { openArena, type Arena } from '../../src/engine/memory/arena.ts';
+import { planLayout } from '../../src/engine/memory/layout.ts';
 import { memoryOf } from '../helpers/fuzz-hosts.ts';
 import { fakeWorlds } from '../helpers/worlds.ts';
 

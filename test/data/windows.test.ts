@@ -2,8 +2,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Range } from '../../src/base/ranges.ts';
-import { countOf, openWindows, turnOf, windowOf, windowsOf } from '../../src/data/rows/windows.ts';
-import type { Samples } from '../../src/data/dataset.ts';
+import { countOf, openWindows, turnOf, windowOf, windowsOf } from '../../src/engine/dataset/rows/windows.ts';
+import type { Samples } from '../../src/engine/dataset/dataset.ts';
 
 const rowsOf = (ranges: readonly Range[]): readonly number[] =>
   ranges.flatMap(({ first, last }) => Array.from({ length: last - first }, (_, i) => first + i));

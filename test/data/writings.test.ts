@@ -3,7 +3,7 @@
 import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { openRows } from '../../src/anywhere/rows.ts';
+import { openRows } from '../../src/models/anywhere/rows.ts';
 import { createPrng, type Prng } from '../../src/base/prng.ts';
 import { inspectFile } from '../../src/data/inspect.ts';
 import { numbersOf, put, samplesOf, startHost } from '../helpers/loading.ts';

@@ -17,9 +17,9 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SystemError } from '../../src/base/errors.ts';
-import { writeFailure } from '../../src/data/written/failure.ts';
-import { makeFolder, openWhole, writeWhole } from '../../src/data/written/file.ts';
-import { takeLock } from '../../src/data/written/lock.ts';
+import { writeFailure } from '../../src/base/files/failure.ts';
+import { makeFolder, openWhole, writeWhole } from '../../src/base/files/file.ts';
+import { takeLock } from '../../src/base/files/lock.ts';
 import { withFolder } from '../helpers/command.ts';
 
 const windows = process.platform === 'win32';

@@ -1,17 +1,17 @@
 // Runs of several hosts for tests: simulated ones, over real tables, without faults.
 import * as assert from 'uvu/assert';
-import { compileKernels } from '../../src/memory/kernels.ts';
-import type { TablePlan } from '../../src/tables/types.ts';
-import type { RunPlan } from '../../src/runtime/plan.ts';
-import type { AnyProgram } from '../../src/program/program.ts';
-import type { Arena } from '../../src/memory/arena.ts';
-import type { Consistency } from '../../src/tables/freshness.ts';
+import { compileKernels } from '../../src/engine/memory/kernels.ts';
+import type { TablePlan } from '../../src/engine/parameter-server/types.ts';
+import type { RunPlan } from '../../src/engine/runtime/plan.ts';
+import type { AnyProgram } from '../../src/engine/program/program.ts';
+import type { Arena } from '../../src/engine/memory/arena.ts';
+import type { Consistency } from '../../src/engine/parameter-server/freshness.ts';
 import type { Fault } from '../../src/base/errors.ts';
-import { noFaults } from '../../src/sim/faults.ts';
-import { SimulatedHost, type SimulatedHostOptions } from '../../src/sim/simulated-host.ts';
+import { noFaults } from '../../src/engine/simulator/faults.ts';
+import { SimulatedHost, type SimulatedHostOptions } from '../../src/engine/simulator/simulated-host.ts';
 import { memoryBytesFor } from './simulated-memory.ts';
-import { openVirtualNetwork } from '../../src/sim/virtual-network.ts';
-import { VirtualTime } from '../../src/sim/virtual-time.ts';
+import { openVirtualNetwork } from '../../src/engine/simulator/virtual-network.ts';
+import { VirtualTime } from '../../src/engine/simulator/virtual-time.ts';
 import { noData } from './hosts.ts';
 
 export type ClusterRun = {

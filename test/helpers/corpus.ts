@@ -2,11 +2,11 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadCorpus, type LoadedCorpus } from '../../src/data/load-corpus.ts';
-import type { Corpus } from '../../src/data/dataset.ts';
+import type { Corpus } from '../../src/engine/dataset/dataset.ts';
 import type { Host } from '../../src/data/load/session.ts';
-import { closeSpill } from '../../src/data/spill/file.ts';
-import { byteOf } from '../../src/data/spill/places.ts';
-import type { Arena } from '../../src/memory/arena.ts';
+import { closeSpill } from '../../src/engine/dataset/spill/file.ts';
+import { byteOf } from '../../src/engine/dataset/spill/places.ts';
+import type { Arena } from '../../src/engine/memory/arena.ts';
 import type { TestHost } from './loading.ts';
 import type { CorpusOptions } from '../../src/data/corpus/options.ts';
 

@@ -1,17 +1,17 @@
 // Regression problems whose columns are correlated in a known way, and runs of `linear-phases` on
 // them.
-import type { Samples } from '../../src/data/dataset.ts';
-import type { Arena } from '../../src/memory/arena.ts';
+import type { Samples } from '../../src/engine/dataset/dataset.ts';
+import type { Arena } from '../../src/engine/memory/arena.ts';
 import {
   phasesShape,
   results,
   trace,
   type PhaseSchedule,
   type PhasesOptions,
-} from '../../src/models/linear/independent/layout.ts';
-import { linearPhases } from '../../src/models/linear/independent/program.ts';
-import type { RunRequest } from '../../src/runtime/plan.ts';
-import type { Host, RunHooks } from '../../src/supervisor/host.ts';
+} from '../../src/models/linear/solvers/scheduled-cd/layout.ts';
+import { linearPhases } from '../../src/models/linear/solvers/scheduled-cd/program.ts';
+import type { RunRequest } from '../../src/engine/runtime/plan.ts';
+import type { Host, RunHooks } from '../../src/engine/supervisor/host.ts';
 import type { Prng } from '../../src/base/prng.ts';
 import type { Design } from '../oracle/coordinate.ts';
 import { prngOf } from './lab.ts';

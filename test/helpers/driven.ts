@@ -1,16 +1,16 @@
 // linear-phases without threads: schedule, push and pull are called here, in an order that a seed
 // draws where the runtime leaves it open. So every phase is seen, and a report may be as late as
 // the pipeline lets it be.
-import { openOwnRows } from '../../src/runtime/own-rows.ts';
-import type { BegunPhase, Context } from '../../src/program/program.ts';
-import type { Samples } from '../../src/data/dataset.ts';
-import { linearPhases } from '../../src/models/linear/independent/program.ts';
-import type { Host } from '../../src/supervisor/host.ts';
+import { openOwnRows } from '../../src/engine/runtime/own-rows.ts';
+import type { BegunPhase, Context } from '../../src/engine/program/program.ts';
+import type { Samples } from '../../src/engine/dataset/dataset.ts';
+import { linearPhases } from '../../src/models/linear/solvers/scheduled-cd/program.ts';
+import type { Host } from '../../src/engine/supervisor/host.ts';
 import type { Design } from '../oracle/coordinate.ts';
 import { phasesRequest, placeDesign, solvedOf, type Ask, type Solved } from './designs.ts';
 import { withHost } from './hosts.ts';
 import { prngOf } from './lab.ts';
-import type { PhaseWork } from '../../src/models/linear/independent/phase.ts';
+import type { PhaseWork } from '../../src/models/linear/solvers/scheduled-cd/phase.ts';
 
 type Driven = Solved & {
   /** In order: the dispatched works, and those in flight besides. */

@@ -1,6 +1,6 @@
 // Places the dual solver's state in the lab and takes its steps.
 import * as assert from 'uvu/assert';
-import type { Storage } from '../../src/data/dataset.ts';
+import type { Storage } from '../../src/engine/dataset/dataset.ts';
 import { floats, prngOf, same, type Lab } from './lab.ts';
 import { pad, paddedOf, unpad } from './mlr.ts';
 import { placeRows, type SampleRows } from './samples.ts';

@@ -1,5 +1,5 @@
 // For the tests of the command line: two models, with one option of every type.
-import type { ModelInfo } from '../../src/cli/arguments/request.ts';
+import type { ModelInfo } from '../../src/apps/cli/arguments/request.ts';
 
 export const fakeModels: readonly ModelInfo[] = [
   {

@@ -1,13 +1,13 @@
 // The first of two hosts in a run: its plan, tables and control words, without threads.
 import { takeAll } from '../../src/base/steps.ts';
-import { createMemory, openArena } from '../../src/memory/arena.ts';
-import { compileKernels } from '../../src/memory/kernels.ts';
-import { planLayout } from '../../src/memory/layout.ts';
-import type { AnyProgram } from '../../src/program/program.ts';
-import type { Stage } from '../../src/runtime/context.ts';
-import { planRun } from '../../src/runtime/plan.ts';
-import { openStage } from '../../src/supervisor/alone.ts';
-import { openControl } from '../../src/tables/control.ts';
+import { createMemory, openArena } from '../../src/engine/memory/arena.ts';
+import { compileKernels } from '../../src/engine/memory/kernels.ts';
+import { planLayout } from '../../src/engine/memory/layout.ts';
+import type { AnyProgram } from '../../src/engine/program/program.ts';
+import type { Stage } from '../../src/engine/runtime/context.ts';
+import { planRun } from '../../src/engine/runtime/plan.ts';
+import { openStage } from '../../src/engine/supervisor/alone.ts';
+import { openControl } from '../../src/engine/parameter-server/control.ts';
 import { request } from './hosts.ts';
 
 /** The stage of its mailbox; each host has one worker. */

@@ -1,15 +1,15 @@
 // A seed's hosts over the simulated network, while faults happen, until all of them are over: the common part of
 // the fuzz of data-parallel programs and of scheduled ones.
 import type { Fault } from '../../src/base/errors.ts';
-import type { NetworkListener } from '../../src/transport/network.ts';
-import type { SimulatedHost } from '../../src/sim/simulated-host.ts';
+import type { NetworkListener } from '../../src/engine/transport/network.ts';
+import type { SimulatedHost } from '../../src/engine/simulator/simulated-host.ts';
 import { memoryBytesFor } from './simulated-memory.ts';
-import type { CreateSession, VirtualHost } from '../../src/sim/virtual-host.ts';
-import { openVirtualNetwork } from '../../src/sim/virtual-network.ts';
-import { VirtualTime } from '../../src/sim/virtual-time.ts';
-import { excuses } from '../checkers/excuses.ts';
-import type { Findings } from '../checkers/findings.ts';
-import type { Progress } from '../checkers/progress.ts';
+import type { CreateSession, VirtualHost } from '../../src/engine/simulator/virtual-host.ts';
+import { openVirtualNetwork } from '../../src/engine/simulator/virtual-network.ts';
+import { VirtualTime } from '../../src/engine/simulator/virtual-time.ts';
+import { excuses } from '../engine/checkers/excuses.ts';
+import type { Findings } from '../engine/checkers/findings.ts';
+import type { Progress } from '../engine/checkers/progress.ts';
 import { patience, type FuzzPlan } from './ps-plan.ts';
 
 /** Worker threads of a host. */

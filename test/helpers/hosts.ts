@@ -1,11 +1,11 @@
 // Hosts for tests: small, on the release kernels, and always closed. A test file uses its hosts again as long as they
 // are in order, since a thread takes longer to start than most runs.
 import { test } from 'uvu';
-import type { Samples } from '../../src/data/dataset.ts';
-import type { RunRequest } from '../../src/runtime/plan.ts';
-import type { AnyProgram } from '../../src/program/program.ts';
-import type { Consistency } from '../../src/tables/freshness.ts';
-import { Host } from '../../src/supervisor/host.ts';
+import type { Samples } from '../../src/engine/dataset/dataset.ts';
+import type { RunRequest } from '../../src/engine/runtime/plan.ts';
+import type { AnyProgram } from '../../src/engine/program/program.ts';
+import type { Consistency } from '../../src/engine/parameter-server/freshness.ts';
+import { Host } from '../../src/engine/supervisor/host.ts';
 
 export const noData: Samples = {
   kind: 'samples',

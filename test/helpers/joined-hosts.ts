@@ -1,9 +1,9 @@
 // Several hosts inside one process, each with its own memory and threads, joined by real meshes
 // over the loopback address.
 import { test } from 'uvu';
-import type { JoinOptions } from '../../src/mailbox/actor.ts';
-import { Host } from '../../src/supervisor/host.ts';
-import type { Sending } from '../../src/runtime/plan.ts';
+import type { JoinOptions } from '../../src/engine/mailbox/actor.ts';
+import { Host } from '../../src/engine/supervisor/host.ts';
+import type { Sending } from '../../src/engine/runtime/plan.ts';
 import { base, quick } from './meshes.ts';
 
 const sending: Sending = {

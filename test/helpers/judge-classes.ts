@@ -1,6 +1,6 @@
 // The report on predictions that are all there at once.
-import { openClassJudge, type Judged } from '../../src/judging/classes.ts';
-import type { ClassReport } from '../../src/judging/report.ts';
+import { openClassJudge, type Judged } from '../../src/models/metrics/classes.ts';
+import type { ClassReport } from '../../src/models/metrics/report.ts';
 
 /** Undefined when there are no rows. */
 export function judgeClasses(judged: Judged): ClassReport | undefined {

@@ -1,6 +1,6 @@
 // What clang 14 makes of test/testdata/kernels/dot.c, byte by byte: tests need no compiler. Its lines are a program of DWARF
 // (version 5, section 6.2) that says where each line begins in the code.
-import { sized } from '../../src/wasm/bytes.ts';
+import { sized } from '../../src/engine/wasm/bytes.ts';
 import { smallModule, type SmallFunction } from './module.ts';
 
 const dot: SmallFunction = {

@@ -9,15 +9,15 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng, type Prng } from '../../src/base/prng.ts';
-import { align } from '../../src/memory/address.ts';
-import { createMemory } from '../../src/memory/arena.ts';
+import { align } from '../../src/engine/memory/address.ts';
+import { createMemory } from '../../src/engine/memory/arena.ts';
 import {
   chooseVariant,
   compileKernels,
   instantiate,
   type KernelVariant,
-} from '../../src/memory/kernels.ts';
-import type { Kernels } from '../../src/memory/signatures.ts';
+} from '../../src/engine/memory/kernels.ts';
+import type { Kernels } from '../../src/engine/memory/signatures.ts';
 import { all } from './long.ts';
 
 type Values = Float32Array | Int32Array | Float64Array | Uint8Array | Uint16Array;

@@ -1,11 +1,11 @@
 // Lasso problems for tests: random data of every storage, solved by the model in a test's host.
-import type { Samples, Storage } from '../../src/data/dataset.ts';
-import type { ModelOptions } from '../../src/models/contract/options.ts';
-import type { Arena } from '../../src/memory/arena.ts';
+import type { Samples, Storage } from '../../src/engine/dataset/dataset.ts';
+import type { ModelOptions } from '../../src/models/core/options.ts';
+import type { Arena } from '../../src/engine/memory/arena.ts';
 import type { LassoFacts } from '../../src/models/linear/lasso/model.ts';
 import { findModel } from './registry.ts';
-import type { Model, TrainRequest } from '../../src/models/contract/model.ts';
-import type { Host } from '../../src/supervisor/host.ts';
+import type { Model, TrainRequest } from '../../src/models/core/model.ts';
+import type { Host } from '../../src/engine/supervisor/host.ts';
 import type { LassoProblem } from '../oracle/lasso.ts';
 import { prngOf } from './lab.ts';
 import { hashOf, placeSamples, requestOf, sessionOf, tensorOf } from './models.ts';

@@ -2,12 +2,12 @@
 import * as assert from 'uvu/assert';
 import { rangeOf } from '../../src/base/ranges.ts';
 import { partitionsFor, partitionsOf } from '../../src/base/world.ts';
-import type { Corpus } from '../../src/data/dataset.ts';
-import type { Metrics, ModelOptions } from '../../src/models/contract/options.ts';
-import { onAllHosts } from '../../src/models/contract/exchange.ts';
+import type { Corpus } from '../../src/engine/dataset/dataset.ts';
+import type { Metrics, ModelOptions } from '../../src/models/core/options.ts';
+import { onAllHosts } from '../../src/models/core/exchange.ts';
 import { lda } from '../../src/models/topics/lda/model.ts';
-import type { TrainRequest } from '../../src/models/contract/model.ts';
-import type { Host } from '../../src/supervisor/host.ts';
+import type { TrainRequest } from '../../src/models/core/model.ts';
+import type { Host } from '../../src/engine/supervisor/host.ts';
 import { logGamma, type Documents } from '../oracle/lda.ts';
 import { placeCorpus } from './lda.ts';
 import { hashOf, requestOf, sessionOf } from './models.ts';

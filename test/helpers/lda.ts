@@ -1,7 +1,7 @@
 // LDA in tests: corpora in memory as a loader would place them, and parts of documents in a lab,
 // ready for a sampler.
-import type { Corpus, CorpusBlock } from '../../src/data/dataset.ts';
-import type { Arena } from '../../src/memory/arena.ts';
+import type { Corpus, CorpusBlock } from '../../src/engine/dataset/dataset.ts';
+import type { Arena } from '../../src/engine/memory/arena.ts';
 import { createPrng, type Prng } from '../../src/base/prng.ts';
 import { rangeOf } from '../../src/base/ranges.ts';
 import type { Documents, Priors } from '../oracle/lda.ts';

@@ -1,7 +1,7 @@
 // Random samples of two classes, trained on by logistic, and properties of every result.
-import type { Storage } from '../../src/data/dataset.ts';
+import type { Storage } from '../../src/engine/dataset/dataset.ts';
 import { logistic } from '../../src/models/linear/logistic/model.ts';
-import type { Host } from '../../src/supervisor/host.ts';
+import type { Host } from '../../src/engine/supervisor/host.ts';
 import { objective, type LogisticProblem } from '../oracle/logistic.ts';
 import { prngOf } from './lab.ts';
 import {

@@ -1,4 +1,4 @@
-// Selects the cases that take too long for `npm test`: `npm run test:all` runs every case.
+// Selects the cases that take too long for `npm run test:full`: `npm run test:all` runs every case.
 import { test } from 'uvu';
 
 /** True if all cases run. */
@@ -11,5 +11,5 @@ export function some<T>(cases: readonly T[], count: number): readonly T[] {
   return Array.from({ length: count }, (_, i) => cases[Math.round(i * step)]!);
 }
 
-/** A test that only `npm run test:all` runs. */
-export const longTest: typeof test = all ? test : Object.assign(() => undefined, test);
+/** A test that only `npm run test:all` runs. The other tiers count it as skipped. */
+export const longTest = all ? test : test.skip;

@@ -3,8 +3,8 @@ import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'nod
 import { dirname, join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { createPrng } from '../../src/base/prng.ts';
-import { tensor, writeFile } from '../../src/models/onnx/file.ts';
-import { openGraph } from '../../src/models/onnx/graph.ts';
+import { tensor, writeFile } from '../../src/models/interop/onnx/file.ts';
+import { openGraph } from '../../src/models/interop/onnx/graph.ts';
 import { npyOf, workbookOf } from './archives.ts';
 import { packageFolder } from './command.ts';
 import { idxFile } from './data-oracle.ts';

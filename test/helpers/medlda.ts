@@ -1,7 +1,7 @@
 // Supervised topics in tests: one part of documents in a lab with the plan of its kernels, and
 // labelled corpora.
-import type { Corpus } from '../../src/data/dataset.ts';
-import type { Arena } from '../../src/memory/arena.ts';
+import type { Corpus } from '../../src/engine/dataset/dataset.ts';
+import type { Arena } from '../../src/engine/memory/arena.ts';
 import type { Prng } from '../../src/base/prng.ts';
 import type { Documents } from '../oracle/lda.ts';
 import type { Supervised } from '../oracle/medlda.ts';

@@ -1,6 +1,6 @@
 // Meshes for tests: all ranks in this process, on the loopback address, with short timeouts.
 import type { Fault } from '../../src/base/errors.ts';
-import { joinMesh, type Mesh, type MeshOptions } from '../../src/transport/tcp/mesh.ts';
+import { joinMesh, type Mesh, type MeshOptions } from '../../src/engine/transport/tcp/mesh.ts';
 
 export const secret = new Uint8Array(32).fill(7);
 

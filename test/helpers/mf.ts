@@ -1,15 +1,15 @@
 // Trains mf on triples in the test's own process, with reports after each pass.
 import * as assert from 'uvu/assert';
-import type { Ratings } from '../../src/data/dataset.ts';
-import type { Metrics, ModelOptions } from '../../src/models/contract/options.ts';
+import type { Ratings } from '../../src/engine/dataset/dataset.ts';
+import type { Metrics, ModelOptions } from '../../src/models/core/options.ts';
 import { mf } from '../../src/models/factors/mf/model.ts';
 import type {
   Session,
   TrainedModel,
   TrainOutcome,
   TrainRequest,
-} from '../../src/models/contract/model.ts';
-import type { Host } from '../../src/supervisor/host.ts';
+} from '../../src/models/core/model.ts';
+import type { Host } from '../../src/engine/supervisor/host.ts';
 import type { Factors, Triple } from '../oracle/factorization.ts';
 import { prngOf } from './lab.ts';
 import { hashOf, placeRatings, requestOf, sessionOf, tensorOf } from './models.ts';

@@ -1,6 +1,6 @@
 // Places a multinomial logistic regression problem in the lab and runs its kernels.
-import type { Storage } from '../../src/data/dataset.ts';
-import { softmaxWorkBytes } from '../../src/memory/products.ts';
+import type { Storage } from '../../src/engine/dataset/dataset.ts';
+import { softmaxWorkBytes } from '../../src/models/core/work-sizes.ts';
 import type { Problem } from '../oracle/softmax.ts';
 import { floats, prngOf, type Lab } from './lab.ts';
 import { pairsOf, placeRows, type SampleRows } from './samples.ts';

@@ -2,8 +2,8 @@
 //
 //   (import "env" "memory" (memory 1 65536 shared))
 //   (func (export "sum") (param i32 i32) (result f32) …)
-import { list, sized, unsigned } from '../../src/wasm/bytes.ts';
-import { letterCodes, type Letter } from '../../src/wasm/opcodes.ts';
+import { list, sized, unsigned } from '../../src/engine/wasm/bytes.ts';
+import { letterCodes, type Letter } from '../../src/engine/wasm/opcodes.ts';
 
 export type SmallFunction = {
   readonly name: string;

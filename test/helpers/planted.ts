@@ -1,9 +1,9 @@
 // Planted bugs: sessions that do one thing wrong, around the real one. The checkers have to find
 // each of them, or they check nothing.
-import type { NetworkListener, Packet } from '../../src/transport/network.ts';
-import type { SessionInput, SessionOutput } from '../../src/transport/session-types.ts';
-import { Session } from '../../src/transport/session.ts';
-import type { CreateSession, SessionLike } from '../../src/sim/virtual-host.ts';
+import type { NetworkListener, Packet } from '../../src/engine/transport/network.ts';
+import type { SessionInput, SessionOutput } from '../../src/engine/transport/session-types.ts';
+import { Session } from '../../src/engine/transport/session.ts';
+import type { CreateSession, SessionLike } from '../../src/engine/simulator/virtual-host.ts';
 
 type Step = (input: SessionInput, nowMs: number) => readonly SessionOutput[];
 

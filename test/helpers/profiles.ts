@@ -1,7 +1,7 @@
 // Threads of a profiled run, made up: each has the stacks that it is given, one after the other.
-import type { KernelTimes } from '../../src/memory/kernel-meter.ts';
-import type { RankProfile } from '../../src/profile/lanes.ts';
-import type { Cause, Frame, ThreadName } from '../../src/runtime/meter/thread-profile.ts';
+import type { KernelTimes } from '../../src/engine/memory/kernel-meter.ts';
+import type { RankProfile } from '../../src/tools/profiler/lanes.ts';
+import type { Cause, Frame, ThreadName } from '../../src/engine/runtime/meter/thread-profile.ts';
 
 type Stack = readonly [frames: readonly Frame[], us: number];
 

@@ -1,18 +1,18 @@
 // A seed of the parameter server's fuzz: real tables, kernels, workers and members of 1 to 5 hosts over the
 // simulated network, while faults happen; and the checkers of their properties.
-import type { Machines } from '../../src/mailbox/machines.ts';
-import { compileKernels } from '../../src/memory/kernels.ts';
-import { ownRows } from '../../src/runtime/plan.ts';
-import { BoundedMemory } from '../checkers/bounded-memory.ts';
-import { FinalSums } from '../checkers/final-sums.ts';
-import { Findings } from '../checkers/findings.ts';
-import type { Cell } from '../checkers/increments.ts';
-import { OwnWrites } from '../checkers/own-writes.ts';
-import { Progress } from '../checkers/progress.ts';
-import { StalenessBound } from '../checkers/staleness-bound.ts';
-import { SimulatedHost } from '../../src/sim/simulated-host.ts';
-import type { VirtualHost } from '../../src/sim/virtual-host.ts';
-import { sparseRow } from '../../src/tables/sparse-rows.ts';
+import type { Machines } from '../../src/engine/mailbox/machines.ts';
+import { compileKernels } from '../../src/engine/memory/kernels.ts';
+import { ownRows } from '../../src/engine/runtime/plan.ts';
+import { BoundedMemory } from '../engine/checkers/bounded-memory.ts';
+import { FinalSums } from '../engine/checkers/final-sums.ts';
+import { Findings } from '../engine/checkers/findings.ts';
+import type { Cell } from '../engine/checkers/increments.ts';
+import { OwnWrites } from '../engine/checkers/own-writes.ts';
+import { Progress } from '../engine/checkers/progress.ts';
+import { StalenessBound } from '../engine/checkers/staleness-bound.ts';
+import { SimulatedHost } from '../../src/engine/simulator/simulated-host.ts';
+import type { VirtualHost } from '../../src/engine/simulator/virtual-host.ts';
+import { sparseRow } from '../../src/engine/parameter-server/sparse-rows.ts';
 import { checkDeadline, judgeLoss, memoryOf, runHosts } from './fuzz-hosts.ts';
 import type { Meddling, Opening } from './fuzz-hosts.ts';
 import { noData } from './hosts.ts';

@@ -1,11 +1,11 @@
 // Draws the plan of a seed for the parameter server's fuzz: hosts, tables, policies, sizes and faults.
 import { createPrng, type Prng } from '../../src/base/prng.ts';
-import type { Consistency } from '../../src/tables/freshness.ts';
-import type { Sending } from '../../src/runtime/plan.ts';
-import { noFaults, transientStragglers, type FaultPlan } from '../../src/sim/faults.ts';
+import type { Consistency } from '../../src/engine/parameter-server/freshness.ts';
+import type { Sending } from '../../src/engine/runtime/plan.ts';
+import { noFaults, transientStragglers, type FaultPlan } from '../../src/engine/simulator/faults.ts';
 import { drawFaults } from './drawn-faults.ts';
-import type { SessionSettings } from '../../src/sim/virtual-host.ts';
-import type { TableSpec } from '../../src/tables/types.ts';
+import type { SessionSettings } from '../../src/engine/simulator/virtual-host.ts';
+import type { TableSpec } from '../../src/engine/parameter-server/types.ts';
 
 export type FuzzPlan = {
   readonly seed: number;

@@ -1,18 +1,18 @@
 // Planted bugs of the parameter server: clients and shards that do one thing wrong, around the real
 // ones. The checkers have to find each of them, or they check nothing.
-import type { ClientLike, Machines, ShardLike } from '../../src/mailbox/machines.ts';
+import type { ClientLike, Machines, ShardLike } from '../../src/engine/mailbox/machines.ts';
 import {
   Client,
   type ClientConfig,
   type ClientInput,
   type ClientOutput,
-} from '../../src/mailbox/client.ts';
+} from '../../src/engine/parameter-server/client.ts';
 import {
   Shard,
   type ShardConfig,
   type ShardInput,
   type ShardOutput,
-} from '../../src/mailbox/shard.ts';
+} from '../../src/engine/parameter-server/shard.ts';
 
 type ClientStep = (input: ClientInput) => readonly ClientOutput[];
 type ShardStep = (input: ShardInput) => readonly ShardOutput[];

@@ -1,11 +1,11 @@
 // The machines of the parameter server in words, for golden files: a line of text is an input,
 // outputs become lines, and the last line is the machine's state.
-import { AdaptiveStaleness } from '../../src/runtime/adaptive.ts';
-import { Budget } from '../../src/mailbox/budget.ts';
-import { Client, type ClientInput, type ClientOutput } from '../../src/mailbox/client.ts';
-import type { RowList } from '../../src/mailbox/row-set.ts';
-import { Shard, type ShardInput, type ShardOutput } from '../../src/mailbox/shard.ts';
-import { VectorClock } from '../../src/mailbox/vector-clock.ts';
+import { AdaptiveStaleness } from '../../src/engine/runtime/adaptive.ts';
+import { Budget } from '../../src/engine/mailbox/budget.ts';
+import { Client, type ClientInput, type ClientOutput } from '../../src/engine/parameter-server/client.ts';
+import type { RowList } from '../../src/engine/parameter-server/row-set.ts';
+import { Shard, type ShardInput, type ShardOutput } from '../../src/engine/parameter-server/shard.ts';
+import { VectorClock } from '../../src/engine/parameter-server/vector-clock.ts';
 
 type Answer = (command: string) => readonly string[];
 

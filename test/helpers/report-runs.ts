@@ -1,6 +1,6 @@
 // Made-up results for perpetuum report, in two worlds: in one all claims are true, in the other policies,
 // schedules, partitions and threads make no difference, or cost more than they gain.
-import type { Line, Results, Run } from '../../src/report/run.ts';
+import type { Line, Results, Run } from '../../src/tools/report/run.ts';
 
 /** The word behind an option. */
 const after = (args: readonly string[], option: string) => args[args.indexOf(option) + 1] ?? '';

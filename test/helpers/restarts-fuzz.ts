@@ -3,25 +3,25 @@
 import { limits } from '../../src/base/limits.ts';
 import { createPrng, type Prng } from '../../src/base/prng.ts';
 import { decodeKept, encodeKept } from '../../src/jobs/checkpoint/bytes.ts';
-import { plainSending } from '../../src/runtime/plan.ts';
+import { plainSending } from '../../src/engine/runtime/plan.ts';
 import type { TrainDone } from '../../src/jobs/job.ts';
-import type { FromHost } from '../../src/launcher/channel.ts';
-import type { LauncherInput } from '../../src/launcher/launcher-machine.ts';
+import type { FromHost } from '../../src/jobs/launcher/channel.ts';
+import type { LauncherInput } from '../../src/jobs/launcher/launcher-machine.ts';
 import {
   RestartMachine,
   type RestartConfig,
   type RestartOutput,
-} from '../../src/launcher/restart-machine.ts';
-import { compileKernels } from '../../src/memory/kernels.ts';
-import type { Kept } from '../../src/program/passes.ts';
-import { noFaults } from '../../src/sim/faults.ts';
-import { SimulatedHost } from '../../src/sim/simulated-host.ts';
-import { openVirtualNetwork, type VirtualNetwork } from '../../src/sim/virtual-network.ts';
-import { VirtualTime, type VirtualEvent } from '../../src/sim/virtual-time.ts';
+} from '../../src/jobs/launcher/restart-machine.ts';
+import { compileKernels } from '../../src/engine/memory/kernels.ts';
+import type { Kept } from '../../src/engine/program/passes.ts';
+import { noFaults } from '../../src/engine/simulator/faults.ts';
+import { SimulatedHost } from '../../src/engine/simulator/simulated-host.ts';
+import { openVirtualNetwork, type VirtualNetwork } from '../../src/engine/simulator/virtual-network.ts';
+import { VirtualTime, type VirtualEvent } from '../../src/engine/simulator/virtual-time.ts';
 import { memoryOf } from './fuzz-hosts.ts';
 import { noData } from './hosts.ts';
 import { partitions, restartsProgram, sumAfter } from './restarts-program.ts';
-import type { RankEnd } from '../../src/launcher/guardian-machine.ts';
+import type { RankEnd } from '../../src/jobs/launcher/guardian-machine.ts';
 
 /** Planted bugs, which replace correct parts, so that there is something to find. */
 export type Planted = {

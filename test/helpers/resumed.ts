@@ -1,17 +1,17 @@
 // Trainings that are stopped after a pass and go on elsewhere: their states go through bytes, as files have them.
-import { parse } from '../../src/cli/arguments/parse.ts';
+import { parse } from '../../src/apps/cli/arguments/parse.ts';
 import { limits } from '../../src/base/limits.ts';
 import { decodeKept, encodeKept } from '../../src/jobs/checkpoint/bytes.ts';
-import { plainSending } from '../../src/runtime/plan.ts';
+import { plainSending } from '../../src/engine/runtime/plan.ts';
 import type { JobHooks, TrainDone, TrainJob } from '../../src/jobs/job.ts';
 import { trainJob } from '../../src/jobs/train.ts';
-import { createMemory } from '../../src/memory/arena.ts';
-import { chooseVariant, compileKernels } from '../../src/memory/kernels.ts';
-import type { Keeping } from '../../src/models/contract/model.ts';
-import type { Kept } from '../../src/program/passes.ts';
-import { noFaults } from '../../src/sim/faults.ts';
-import { allDone, openHosts } from '../../src/sim/job-hosts.ts';
-import { simulateRun } from '../../src/sim/simulated-runs.ts';
+import { createMemory } from '../../src/engine/memory/arena.ts';
+import { chooseVariant, compileKernels } from '../../src/engine/memory/kernels.ts';
+import type { Keeping } from '../../src/models/core/model.ts';
+import type { Kept } from '../../src/engine/program/passes.ts';
+import { noFaults } from '../../src/engine/simulator/faults.ts';
+import { allDone, openHosts } from '../../src/engine/simulator/job-hosts.ts';
+import { simulateRun } from '../../src/engine/simulator/simulated-runs.ts';
 import { createInlineHost, createInlineLoader } from '../../src/jobs/inline-host.ts';
 import { trainable } from './registry.ts';
 

@@ -1,5 +1,5 @@
 // A line of the command line as a job in this process, on a small host.
-import { parse } from '../../src/cli/arguments/parse.ts';
+import { parse } from '../../src/apps/cli/arguments/parse.ts';
 import type { JobDone } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { createInlineHost } from '../../src/jobs/inline-host.ts';

@@ -1,6 +1,6 @@
 // Samples for kernel tests: the same rows of pixels as u8, f32 and csr storage.
-import type { Storage } from '../../src/data/dataset.ts';
-import { storageCode } from '../../src/models/rows.ts';
+import type { Storage } from '../../src/engine/dataset/dataset.ts';
+import { storageCode } from '../../src/models/core/parallel/rows.ts';
 import { prngOf, type Lab } from './lab.ts';
 
 export const storages: readonly Storage[] = ['u8', 'f32', 'csr'];

@@ -1,13 +1,13 @@
 // A seed of the fuzz of scheduled programs: scheduler, workers and relays of 2 to 5 hosts over the
 // simulated network, while faults happen; the same program on one host without any; and checkers.
-import { compileKernels } from '../../src/memory/kernels.ts';
-import { runAlone } from '../../src/supervisor/alone.ts';
-import { openHostArena, SimulatedHost } from '../../src/sim/simulated-host.ts';
+import { compileKernels } from '../../src/engine/memory/kernels.ts';
+import { runAlone } from '../../src/engine/supervisor/alone.ts';
+import { openHostArena, SimulatedHost } from '../../src/engine/simulator/simulated-host.ts';
 import { memoryBytesFor } from './simulated-memory.ts';
-import { BoundedMemory } from '../checkers/bounded-memory.ts';
-import { Findings } from '../checkers/findings.ts';
-import { Partials } from '../checkers/partials.ts';
-import { Progress } from '../checkers/progress.ts';
+import { BoundedMemory } from '../engine/checkers/bounded-memory.ts';
+import { Findings } from '../engine/checkers/findings.ts';
+import { Partials } from '../engine/checkers/partials.ts';
+import { Progress } from '../engine/checkers/progress.ts';
 import { checkDeadline, judgeLoss, memoryOf, runHosts, threadsMax } from './fuzz-hosts.ts';
 import type { Meddling, Opening } from './fuzz-hosts.ts';
 import { noData } from './hosts.ts';

@@ -1,8 +1,8 @@
 // Draws the plan of a seed for the fuzz of scheduled programs: hosts, tables, pipeline, sizes, faults.
 import { createPrng, type Prng } from '../../src/base/prng.ts';
-import type { Sending } from '../../src/runtime/plan.ts';
+import type { Sending } from '../../src/engine/runtime/plan.ts';
 import { drawSending, drawSettings, drawTrouble, one, type FuzzPlan } from './ps-plan.ts';
-import type { TableSpec } from '../../src/tables/types.ts';
+import type { TableSpec } from '../../src/engine/parameter-server/types.ts';
 
 export type ScheduledPlan = Pick<
   FuzzPlan,

@@ -1,9 +1,9 @@
 // Planted bugs of scheduled runs: each sits between the network and a host, and changes one kind of message between
 // relays. The checkers have to find each of them.
-import type { RelayMessage } from '../../src/mailbox/messages.ts';
-import type { NetworkListener, Packet } from '../../src/transport/network.ts';
-import type { CreateSession } from '../../src/sim/virtual-host.ts';
-import { Session } from '../../src/transport/session.ts';
+import type { RelayMessage } from '../../src/engine/mailbox/messages.ts';
+import type { NetworkListener, Packet } from '../../src/engine/transport/network.ts';
+import type { CreateSession } from '../../src/engine/simulator/virtual-host.ts';
+import { Session } from '../../src/engine/transport/session.ts';
 
 type Meddle = (rank: number, listener: NetworkListener) => NetworkListener;
 type Kind = RelayMessage['kind'];

@@ -9,8 +9,8 @@ import {
   type Context,
   type PushContext,
   type ScheduleContext,
-} from '../../src/program/program.ts';
-import type { Partials } from '../checkers/partials.ts';
+} from '../../src/engine/program/program.ts';
+import type { Partials } from '../engine/checkers/partials.ts';
 import { failureWords } from './ps-program.ts';
 import type { ScheduledPlan } from './scheduled-plan.ts';
 

@@ -1,14 +1,14 @@
 // Two sessions over a channel that loses, duplicates, reorders and cuts, in virtual time, and a checker that
 // compares the received packets with the sent ones, independent of the sessions' state.
 import { createPrng } from '../../src/base/prng.ts';
-import type { Frame } from '../../src/transport/frame.ts';
+import type { Frame } from '../../src/engine/transport/frame.ts';
 import type {
   SessionConfig,
   SessionInput,
   SessionOutput,
-} from '../../src/transport/session-types.ts';
-import { sessionDefaults } from '../../src/transport/session-types.ts';
-import { Session } from '../../src/transport/session.ts';
+} from '../../src/engine/transport/session-types.ts';
+import { sessionDefaults } from '../../src/engine/transport/session-types.ts';
+import { Session } from '../../src/engine/transport/session.ts';
 
 /** Planted bugs: changes of frames by the channel, like those of an incorrect session. */
 type Canary = 'none' | 'lost-ack' | 'double-delivery' | 'forgets-after-cut';

@@ -1,8 +1,8 @@
 // Sessions in words, for the golden files: a line of text is an input, and outputs become lines.
-import { encodeHeader, type Frame, type FrameKind } from '../../src/transport/frame.ts';
-import type { SessionInput, SessionOutput } from '../../src/transport/session-types.ts';
-import { sessionDefaults } from '../../src/transport/session-types.ts';
-import { Session } from '../../src/transport/session.ts';
+import { encodeHeader, type Frame, type FrameKind } from '../../src/engine/transport/frame.ts';
+import type { SessionInput, SessionOutput } from '../../src/engine/transport/session-types.ts';
+import { sessionDefaults } from '../../src/engine/transport/session-types.ts';
+import { Session } from '../../src/engine/transport/session.ts';
 
 const none = new Uint8Array(0);
 const sizes = { softBytes: 400, hardBytes: 1000, windowBytes: 1000 };

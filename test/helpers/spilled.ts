@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { limits } from '../../src/base/limits.ts';
-import type { Corpus } from '../../src/data/dataset.ts';
-import type { Arena } from '../../src/memory/arena.ts';
+import type { Corpus } from '../../src/engine/dataset/dataset.ts';
+import type { Arena } from '../../src/engine/memory/arena.ts';
 
 /** The corpus with its words and counts in a file of `folder`. */
 export function spillCorpus(arena: Arena, corpus: Corpus, folder: string): Corpus {

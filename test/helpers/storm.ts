@@ -1,16 +1,16 @@
 // A storm: hosts that send each other packets at random while a fault plan is carried out, and the checkers of
 // properties that must always hold.
 import { createPrng, type Prng } from '../../src/base/prng.ts';
-import type { NetworkListener } from '../../src/transport/network.ts';
-import { BoundedMemory } from '../checkers/bounded-memory.ts';
-import { ExactlyOnce } from '../checkers/exactly-once.ts';
-import { excuses } from '../checkers/excuses.ts';
-import { Findings } from '../checkers/findings.ts';
-import type { FaultPlan } from '../../src/sim/faults.ts';
+import type { NetworkListener } from '../../src/engine/transport/network.ts';
+import { BoundedMemory } from '../engine/checkers/bounded-memory.ts';
+import { ExactlyOnce } from '../engine/checkers/exactly-once.ts';
+import { excuses } from '../engine/checkers/excuses.ts';
+import { Findings } from '../engine/checkers/findings.ts';
+import type { FaultPlan } from '../../src/engine/simulator/faults.ts';
 import { drawFaults } from './drawn-faults.ts';
-import type { CreateSession, VirtualHost } from '../../src/sim/virtual-host.ts';
-import { openVirtualNetwork } from '../../src/sim/virtual-network.ts';
-import { VirtualTime } from '../../src/sim/virtual-time.ts';
+import type { CreateSession, VirtualHost } from '../../src/engine/simulator/virtual-host.ts';
+import { openVirtualNetwork } from '../../src/engine/simulator/virtual-network.ts';
+import { VirtualTime } from '../../src/engine/simulator/virtual-time.ts';
 
 /** As in production, five to ten times as fast, and with queues that are full now and then. */
 const stormSettings = {

@@ -1,6 +1,6 @@
 // Synthetic trained topics and their places in a lab.
-import type { Corpus } from '../../src/data/dataset.ts';
-import type { Arena } from '../../src/memory/arena.ts';
+import type { Corpus } from '../../src/engine/dataset/dataset.ts';
+import type { Arena } from '../../src/engine/memory/arena.ts';
 import type { DocTopics, WordTopics } from '../../src/models/topics/shared/trained-topics.ts';
 import type { Lab } from './lab.ts';
 import { prngOf } from './lab.ts';

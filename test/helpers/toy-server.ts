@@ -2,13 +2,13 @@
 // hold their own deltas until the server has them; reads wait for the slowest worker. Every worker adds 1 to a cell
 // of its own and random amounts to a shared one.
 import { createPrng } from '../../src/base/prng.ts';
-import { FinalSums } from '../checkers/final-sums.ts';
-import { Findings } from '../checkers/findings.ts';
-import type { Cell, Increment } from '../checkers/increments.ts';
-import { OwnWrites } from '../checkers/own-writes.ts';
-import { Progress } from '../checkers/progress.ts';
-import { StalenessBound } from '../checkers/staleness-bound.ts';
-import { VirtualTime } from '../../src/sim/virtual-time.ts';
+import { FinalSums } from '../engine/checkers/final-sums.ts';
+import { Findings } from '../engine/checkers/findings.ts';
+import type { Cell, Increment } from '../engine/checkers/increments.ts';
+import { OwnWrites } from '../engine/checkers/own-writes.ts';
+import { Progress } from '../engine/checkers/progress.ts';
+import { StalenessBound } from '../engine/checkers/staleness-bound.ts';
+import { VirtualTime } from '../../src/engine/simulator/virtual-time.ts';
 
 export type Bug =
   | 'one clock early'

@@ -9,9 +9,9 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
-import { parse } from '../../src/cli/arguments/parse.ts';
-import { isSmallJob } from '../../src/cli/small-job.ts';
-import { resultJson, resultText } from '../../src/cli/result.ts';
+import { parse } from '../../src/apps/cli/arguments/parse.ts';
+import { isSmallJob } from '../../src/apps/cli/small-job.ts';
+import { resultJson, resultText } from '../../src/apps/cli/result.ts';
 import { load } from '../../src/index.ts';
 import type { Row } from '../../src/index.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';

@@ -1,8 +1,8 @@
 // Lines of a made-up watched run: hosts with given times per clock, under bounded staleness, computed clock by
 // clock.
-import type { BeginLine, EndLine, LogLine } from '../../src/watch/log-line.ts';
+import type { BeginLine, EndLine, LogLine } from '../../src/tools/dashboard/log-line.ts';
 import type { TrainDone } from '../../src/jobs/job.ts';
-import type { HostStatus, WorkerStatus } from '../../src/program/events.ts';
+import type { HostStatus, WorkerStatus } from '../../src/engine/program/events.ts';
 
 export type Plan = {
   /** Time of a clock on each host, in ms. */

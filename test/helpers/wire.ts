@@ -1,15 +1,15 @@
 // A host's tables for the tests of the wire, and the same tables as plain maps of arrays.
 import * as assert from 'uvu/assert';
 import type { Prng } from '../../src/base/prng.ts';
-import { createMemory, openArena, type Arena } from '../../src/memory/arena.ts';
-import { chooseVariant, compileKernels, instantiate } from '../../src/memory/kernels.ts';
-import { planLayout } from '../../src/memory/layout.ts';
+import { createMemory, openArena, type Arena } from '../../src/engine/memory/arena.ts';
+import { chooseVariant, compileKernels, instantiate } from '../../src/engine/memory/kernels.ts';
+import { planLayout } from '../../src/engine/memory/layout.ts';
 import { limits } from '../../src/base/limits.ts';
-import { openDeltaLog, type DeltaLog } from '../../src/tables/delta-log.ts';
-import { sparseRow } from '../../src/tables/sparse-rows.ts';
-import { planTables } from '../../src/tables/table.ts';
-import { openView, type TableView } from '../../src/tables/views.ts';
-import type { TableSpec, TablePlan, FoldPlace } from '../../src/tables/types.ts';
+import { openDeltaLog, type DeltaLog } from '../../src/engine/parameter-server/delta-log.ts';
+import { sparseRow } from '../../src/engine/parameter-server/sparse-rows.ts';
+import { planTables } from '../../src/engine/parameter-server/table.ts';
+import { openView, type TableView } from '../../src/engine/parameter-server/views.ts';
+import type { TableSpec, TablePlan, FoldPlace } from '../../src/engine/parameter-server/types.ts';
 
 const BYTES = 512 * 2 ** 20;
 const LOG_BYTES = 16 * 2 ** 20;

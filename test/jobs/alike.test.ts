@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { parse } from '../../src/cli/arguments/parse.ts';
+import { parse } from '../../src/apps/cli/arguments/parse.ts';
 import type { JobEvent, TrainDone } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { trainable } from '../helpers/registry.ts';

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { lastEvent, packageFolder, perpetuum, start, withFolder } from '../helpers/command.ts';
-import { childrenOf } from '../../src/report/killer.ts';
+import { childrenOf } from '../../src/tools/report/killer.ts';
 import { longTest } from '../helpers/long.ts';
 
 const data = join(packageFolder, 'examples/data/digits.csv.gz');

@@ -5,7 +5,7 @@ import { limits } from '../../src/base/limits.ts';
 import { soloWorld } from '../../src/base/world.ts';
 import { joinHosts } from '../../src/jobs/cluster.ts';
 import type { JobEvent, TrainJob } from '../../src/jobs/job.ts';
-import type { Host } from '../../src/supervisor/host.ts';
+import type { Host } from '../../src/engine/supervisor/host.ts';
 
 test('joining hosts: trouble with connections is told, but not of a run that is stopped at once', async () => {
   const trouble = 'refused a connection from 127.0.0.1';

@@ -7,7 +7,7 @@ import { createPrng } from '../../src/base/prng.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
 import { svm } from '../../src/models/linear/svm/model.ts';
 import { svr } from '../../src/models/linear/svm/numbers.ts';
-import { Host } from '../../src/supervisor/host.ts';
+import { Host } from '../../src/engine/supervisor/host.ts';
 import { freePort, lastEvent, perpetuum, start, withFolder } from '../helpers/command.ts';
 import { trainCopying, trainIn } from '../helpers/large-states.ts';
 import { smallData } from '../helpers/small-data.ts';

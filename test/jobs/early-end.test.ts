@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { built, isGone, lastEvent, start, startScript } from '../helpers/command.ts';
-import { childrenOf } from '../../src/report/killer.ts';
+import { childrenOf } from '../../src/tools/report/killer.ts';
 import { withFolder } from '../helpers/command.ts';
 import { longTest } from '../helpers/long.ts';
 import { plantedDocuments } from '../helpers/topics.ts';

@@ -5,7 +5,7 @@ import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { isGone, lastEvent, perpetuum, start, withFolder } from '../helpers/command.ts';
-import { childrenOf } from '../../src/report/killer.ts';
+import { childrenOf } from '../../src/tools/report/killer.ts';
 import { exampleData } from '../helpers/models.ts';
 import { longTest, some } from '../helpers/long.ts';
 

@@ -16,7 +16,7 @@ import {
   withFolder,
   type Ended,
 } from '../helpers/command.ts';
-import { childrenOf } from '../../src/report/killer.ts';
+import { childrenOf } from '../../src/tools/report/killer.ts';
 import { prngOf } from '../helpers/lab.ts';
 import { all } from '../helpers/long.ts';
 import { whyNoOwnMachine, withOwnMachine, type OwnMachine } from '../helpers/own-machine.ts';

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { parse } from '../../src/cli/arguments/parse.ts';
+import { parse } from '../../src/apps/cli/arguments/parse.ts';
 import { absoluteJob } from '../../src/jobs/job-files.ts';
 import { trainable } from '../helpers/registry.ts';
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { open } from '../../src/anywhere/index.ts';
+import { open } from '../../src/models/anywhere/index.ts';
 import { soloWorld } from '../../src/base/world.ts';
 import { scoreSets } from '../../src/models/topics/medlda/sets.ts';
 import { prngOf } from '../helpers/lab.ts';

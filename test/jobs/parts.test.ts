@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SystemError } from '../../src/base/errors.ts';
-import { parse } from '../../src/cli/arguments/parse.ts';
+import { parse } from '../../src/apps/cli/arguments/parse.ts';
 import type { JobDone, TrainDone } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { trainable } from '../helpers/registry.ts';

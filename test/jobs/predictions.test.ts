@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { predictionLines, type PredictionForm, type RowNames } from '../../src/jobs/predictions.ts';
-import type { Predictions } from '../../src/models/contract/predictions.ts';
+import type { Predictions } from '../../src/models/core/predictions.ts';
 
 const classes = ['ham', 'spam, or "worse"'];
 const labelled: Predictions = {

@@ -10,7 +10,7 @@ import * as assert from 'uvu/assert';
 import { SystemError, type ErrorCode } from '../../src/base/errors.ts';
 import type { JobEvent, TrainDone, TrainJob } from '../../src/jobs/job.ts';
 import { trainJob } from '../../src/jobs/train.ts';
-import { noFaults } from '../../src/sim/faults.ts';
+import { noFaults } from '../../src/engine/simulator/faults.ts';
 import { built } from '../helpers/command.ts';
 import { a9aJob, trainSimulated } from '../helpers/simulate.ts';
 import { some } from '../helpers/long.ts';

@@ -2,8 +2,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tensorsOf } from '../../src/jobs/program-result.ts';
-import type { Session } from '../../src/models/contract/model.ts';
-import type { RunResult } from '../../src/supervisor/run-result.ts';
+import type { Session } from '../../src/models/core/model.ts';
+import type { RunResult } from '../../src/engine/supervisor/run-result.ts';
 import { openBench } from '../helpers/wire.ts';
 
 test('program result: a table is packed in its own place, 16 MiB a step at most', () => {

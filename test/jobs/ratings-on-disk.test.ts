@@ -2,7 +2,7 @@
 import { basename, join } from 'node:path';
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
-import { partsOf } from '../../src/data/rows/parts.ts';
+import { partsOf } from '../../src/engine/dataset/rows/parts.ts';
 import { withLoaders, type Reading } from '../../src/jobs/input.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
 import { readAs } from '../../src/jobs/applied-model.ts';

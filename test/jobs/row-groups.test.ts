@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { loadSamples } from '../../src/data/load-samples.ts';
 import { categoriesOf, forgetCategories } from '../../src/jobs/row-groups.ts';
-import { columnOf } from '../../src/data/rows/columns.ts';
+import { columnOf } from '../../src/engine/dataset/rows/columns.ts';
 import { put, startHost } from '../helpers/loading.ts';
 
 const host = startHost(1, 64 * 2 ** 20);

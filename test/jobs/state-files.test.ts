@@ -8,7 +8,7 @@ import { limits } from '../../src/base/limits.ts';
 import { rangeOf } from '../../src/base/ranges.ts';
 import { together } from '../../src/base/together.ts';
 import type { World } from '../../src/base/world.ts';
-import { takeLock } from '../../src/data/written/lock.ts';
+import { takeLock } from '../../src/base/files/lock.ts';
 import {
   openFolder,
   readStates,
@@ -17,10 +17,10 @@ import {
 } from '../../src/jobs/checkpoint/files.ts';
 import { beginFiles, lockName, withFilesIn, withStates } from '../../src/jobs/checkpoint/place.ts';
 import { checkFiles, readFiles, writeFiles } from '../../src/jobs/checkpoint/state-files.ts';
-import { createMemory, openArena } from '../../src/memory/arena.ts';
-import { planLayout } from '../../src/memory/layout.ts';
-import type { WeightsPlace } from '../../src/models/contract/model-folder.ts';
-import type { HeldBytes } from '../../src/program/passes.ts';
+import { createMemory, openArena } from '../../src/engine/memory/arena.ts';
+import { planLayout } from '../../src/engine/memory/layout.ts';
+import type { WeightsPlace } from '../../src/models/store/model-folder.ts';
+import type { HeldBytes } from '../../src/engine/program/passes.ts';
 import { withFolder } from '../helpers/command.ts';
 import { serveFiles } from '../helpers/file-server.ts';
 import { fakeWorlds, onAll } from '../helpers/worlds.ts';

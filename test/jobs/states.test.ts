@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert';
 import { findStates } from '../../src/jobs/checkpoint/checkpoint.ts';
 import { readStates, writeState } from '../../src/jobs/checkpoint/files.ts';
 import type { TrainJob } from '../../src/jobs/job.ts';
-import type { Kept } from '../../src/program/passes.ts';
+import type { Kept } from '../../src/engine/program/passes.ts';
 import { withFolder } from '../helpers/command.ts';
 import { fakeWorlds, onAll } from '../helpers/worlds.ts';
 

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { trainJob } from '../../src/jobs/train.ts';
-import { policyFrom } from '../../src/tables/freshness.ts';
+import { policyFrom } from '../../src/engine/parameter-server/freshness.ts';
 import { withFolder } from '../helpers/command.ts';
-import { noFaults } from '../../src/sim/faults.ts';
+import { noFaults } from '../../src/engine/simulator/faults.ts';
 import { a9aJob, trainSimulated } from '../helpers/simulate.ts';
 
 const hosts = [[2], [1, 1], [1, 2, 1]];

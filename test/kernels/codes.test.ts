@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { allClose, close, noise, onEveryBuild } from '../helpers/lab.ts';
-import { descentWorkBytes, scaleWorkBytes } from '../../src/memory/products.ts';
+import { descentWorkBytes, scaleWorkBytes } from '../../src/models/core/work-sizes.ts';
 import { pairsOf, placeRows, randomRows, storages } from '../helpers/samples.ts';
 
 // Rows for four groups of four at once, for two groups, and three that go alone.

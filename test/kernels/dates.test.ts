@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import { compileKernels, instantiate } from '../../src/memory/kernels.ts';
+import { compileKernels, instantiate } from '../../src/engine/memory/kernels.ts';
 
 const memory = new WebAssembly.Memory({ initial: 256, maximum: 65536, shared: true });
 const kernels = instantiate(compileKernels('debug'), memory);

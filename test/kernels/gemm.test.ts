@@ -1,6 +1,6 @@
 // assembly/linalg/gemm.ts against products in float64: sizes around those of tiles and of blocks.
 import { test } from 'uvu';
-import { gemmWorkBytes, panelBytes } from '../../src/memory/products.ts';
+import { gemmWorkBytes, panelBytes } from '../../src/models/core/work-sizes.ts';
 import { allClose, floats, onEveryBuild, prngOf, same, type Lab } from '../helpers/lab.ts';
 import { gamma } from '../oracle/rounding.ts';
 

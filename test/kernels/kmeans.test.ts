@@ -1,7 +1,7 @@
 // assembly/models/kmeans.ts, against distances in double precision.
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
-import { assignWorkBytes } from '../../src/memory/products.ts';
+import { assignWorkBytes } from '../../src/models/core/work-sizes.ts';
 import { allClose, close, noise, onEveryBuild, same, type Lab } from '../helpers/lab.ts';
 import { pairsOf, placeRows, randomRows, storages } from '../helpers/samples.ts';
 

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import { allClose, floats, integers, lengths, onEveryBuild, prngOf, same } from '../helpers/lab.ts';
 import type { Lab } from '../helpers/lab.ts';
 import { pairsOf, placeRows, randomRows, storages, type SampleRows } from '../helpers/samples.ts';
-import type { Storage } from '../../src/data/dataset.ts';
+import type { Storage } from '../../src/engine/dataset/dataset.ts';
 import { gamma, sum, U64 } from '../oracle/rounding.ts';
 
 const doubles = (n: number, seed: number) => Float64Array.from(floats(n, prngOf(seed)));

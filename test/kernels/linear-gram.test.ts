@@ -3,7 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { blockBytes, solveBlock } from '../../src/models/linear/shared/block.ts';
-import { gramDenseBytes, gramSumsBytes } from '../../src/memory/products.ts';
+import { gramDenseBytes, gramSumsBytes } from '../../src/models/core/work-sizes.ts';
 import { gramShare } from '../../src/models/linear/shared/gram.ts';
 import { allClose, close, floats, onEveryBuild, prngOf, same } from '../helpers/lab.ts';
 import type { Lab } from '../helpers/lab.ts';

@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { allClose, noise, onEveryBuild, type Lab } from '../helpers/lab.ts';
 import { pairsOf, placeRows, randomRows, storages, type SampleRows } from '../helpers/samples.ts';
-import { gramWorkBytes } from '../../src/memory/products.ts';
+import { gramWorkBytes } from '../../src/models/core/work-sizes.ts';
 import { sigmoid } from '../oracle/logistic.ts';
 
 const weights = { c0: 0.5, c1: 2 } as const;

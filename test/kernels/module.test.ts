@@ -3,8 +3,8 @@ import asc from 'assemblyscript/asc';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { instantiate } from '../../src/memory/kernels.ts';
-import { kernelArguments } from '../../src/memory/kernel-arguments.ts';
+import { instantiate } from '../../src/engine/memory/kernels.ts';
+import { kernelArguments } from '../../src/engine/memory/kernel-arguments.ts';
 import { checkModule } from '../../build/compile-kernel.mjs';
 import { variants } from '../helpers/lab.ts';
 

@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import { nearWorkBytes } from '../../src/memory/products.ts';
+import { nearWorkBytes } from '../../src/models/core/work-sizes.ts';
 import { close, onEveryBuild } from '../helpers/lab.ts';
 
 onEveryBuild('neighbours: the nearest points are found, the first of equal ones first', (lab) => {

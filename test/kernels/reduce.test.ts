@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { floats, integers, onEveryBuild, prngOf, same } from '../helpers/lab.ts';
 import { newCell, takeIn } from '../oracle/reducers.ts';
-import type { Reducer } from '../../src/tables/types.ts';
+import type { Reducer } from '../../src/engine/parameter-server/types.ts';
 
 const rows = 9;
 const cases: readonly (readonly [string, Reducer])[] = [

@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { withDefaults } from '../../src/api/estimator.ts';
-import { shareHosts, type SharedHosts } from '../../src/api/shared-hosts.ts';
+import { withDefaults } from '../../src/apps/api/estimator.ts';
+import { shareHosts, type SharedHosts } from '../../src/apps/api/shared-hosts.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import type { Job, JobDone } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
-import type { ModelOptions } from '../../src/models/contract/options.ts';
+import type { ModelOptions } from '../../src/models/core/options.ts';
 import { findModel, models, specsFor } from '../helpers/registry.ts';
 import { longTest } from '../helpers/long.ts';
 

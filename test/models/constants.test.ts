@@ -2,7 +2,7 @@
 // write there spoils all later arithmetic, so no training may change them.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { parse } from '../../src/cli/arguments/parse.ts';
+import { parse } from '../../src/apps/cli/arguments/parse.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { models } from '../helpers/registry.ts';
 import { createInlineHost } from '../../src/jobs/inline-host.ts';

@@ -13,7 +13,7 @@ import { models } from '../helpers/registry.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import { trainOn } from '../helpers/models.ts';
 import { a9aJob, trainSimulated } from '../helpers/simulate.ts';
-import { noFaults, type FaultPlan } from '../../src/sim/faults.ts';
+import { noFaults, type FaultPlan } from '../../src/engine/simulator/faults.ts';
 import { some } from '../helpers/long.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-contract-'));

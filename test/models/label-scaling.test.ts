@@ -12,7 +12,7 @@ import { runOnnx } from '../helpers/onnx-runtimes.ts';
 import { jobOf, trainAt } from '../helpers/resumed.ts';
 import { runLine } from '../helpers/run-line.ts';
 import { longTest } from '../helpers/long.ts';
-import { explanationText } from '../../src/cli/explanation.ts';
+import { explanationText } from '../../src/apps/cli/explanation.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-label-scaling-'));
 test.after(() => rmSync(folder, { recursive: true }));

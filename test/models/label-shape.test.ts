@@ -2,8 +2,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import { shapeOfLabels } from '../../src/models/contract/label-shape.ts';
-import { valuesIn } from '../../src/models/contract/label-values.ts';
+import { shapeOfLabels } from '../../src/models/core/label-shape.ts';
+import { valuesIn } from '../../src/models/core/label-values.ts';
 
 type Rows = Readonly<Record<string, number>>;
 

@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Host } from '../../src/supervisor/host.ts';
+import { Host } from '../../src/engine/supervisor/host.ts';
 import { goOn, takeAll, type Place } from '../helpers/resumed.ts';
 import { smallData } from '../helpers/small-data.ts';
 

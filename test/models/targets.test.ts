@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { openAny } from '../../src/anywhere/all-models.ts';
-import type { TargetsPrediction } from '../../src/anywhere/row-model.ts';
+import { openAny } from '../../src/models/anywhere/all-models.ts';
+import type { TargetsPrediction } from '../../src/models/anywhere/row-model.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import {
   Boosting,

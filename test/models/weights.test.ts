@@ -1,9 +1,9 @@
 // Weights of rows: a row of weight n counts like n equal rows.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Samples, Storage } from '../../src/data/dataset.ts';
-import type { ModelOptions } from '../../src/models/contract/options.ts';
-import type { Host } from '../../src/supervisor/host.ts';
+import type { Samples, Storage } from '../../src/engine/dataset/dataset.ts';
+import type { ModelOptions } from '../../src/models/core/options.ts';
+import type { Host } from '../../src/engine/supervisor/host.ts';
 import { withHost } from '../helpers/hosts.ts';
 import { prngOf } from '../helpers/lab.ts';
 import { placeSamples, requestOf, sessionOf, type PlainSamples } from '../helpers/models.ts';

@@ -1,4 +1,4 @@
-// Reads the ONNX that src/models/nets/onnx.ts writes, and computes its graph, in float64: by the format's own rules, and with
+// Reads the ONNX that src/models/interop/onnx/nets.ts writes, and computes its graph, in float64: by the format's own rules, and with
 // nothing of the writer's.
 type Fields = Map<number, (number | Uint8Array)[]>;
 

@@ -1,5 +1,5 @@
 // Reducers in plain arithmetic, rounded to f32 where the kernels round.
-import type { Reducer } from '../../src/tables/types.ts';
+import type { Reducer } from '../../src/engine/parameter-server/types.ts';
 
 const f32 = Math.fround;
 

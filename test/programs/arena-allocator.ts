@@ -1,8 +1,8 @@
 // Test thread: allocates pieces of random sizes from a shared arena and reports their places.
 import { parentPort, workerData } from 'node:worker_threads';
 import { createPrng } from '../../src/base/prng.ts';
-import { openArena } from '../../src/memory/arena.ts';
-import type { Layout } from '../../src/memory/layout.ts';
+import { openArena } from '../../src/engine/memory/arena.ts';
+import type { Layout } from '../../src/engine/memory/layout.ts';
 
 export type ArenaAllocatorData = {
   readonly memory: WebAssembly.Memory;

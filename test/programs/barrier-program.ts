@@ -1,6 +1,6 @@
 // Test program: every worker counts its pushes in a row of its own, slowly for some; at a barrier a
 // push must find all pushes of all clocks before, otherwise it may lag.
-import { defineProgram, type PartitionWork } from '../../src/program/program.ts';
+import { defineProgram, type PartitionWork } from '../../src/engine/program/program.ts';
 
 export type BarrierOptions = { readonly clocks: number; readonly every: number };
 

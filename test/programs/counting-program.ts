@@ -1,6 +1,6 @@
 // Test program: every push adds known integers and waits a random while. For any order and delays, the tables must
 // end at the exact sums.
-import { defineProgram, type PartitionWork } from '../../src/program/program.ts';
+import { defineProgram, type PartitionWork } from '../../src/engine/program/program.ts';
 
 export type CountingOptions = { readonly clocks: number; readonly delayMs: number };
 

@@ -1,6 +1,6 @@
 // Test program: creates tables while it runs, all sorts of them, and counts pushes there; or does
 // so in ways that are refused.
-import { defineProgram, type PartitionWork } from '../../src/program/program.ts';
+import { defineProgram, type PartitionWork } from '../../src/engine/program/program.ts';
 
 export type CreatingOptions = {
   readonly clocks: number;

@@ -1,5 +1,5 @@
 // Test program: every draw of a push goes to a column of its own.
-import { defineProgram } from '../../src/program/program.ts';
+import { defineProgram } from '../../src/engine/program/program.ts';
 
 export const draws = 4;
 

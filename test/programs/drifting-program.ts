@@ -1,6 +1,6 @@
 // Test program: f32 tables whose deltas are random and depend on the read values, so any difference in the order of
 // sums, or in the values that a push saw, grows from clock to clock.
-import { defineProgram, type PartitionWork } from '../../src/program/program.ts';
+import { defineProgram, type PartitionWork } from '../../src/engine/program/program.ts';
 
 export const program = defineProgram<{ readonly clocks: number }, PartitionWork, null>({
   name: 'drifting',

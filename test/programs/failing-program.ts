@@ -1,6 +1,6 @@
 // Test program: worker 1 fails at clock 2, in the way that the options name.
-import { defineProgram, type PartitionWork } from '../../src/program/program.ts';
-import type { PushContext } from '../../src/program/program.ts';
+import { defineProgram, type PartitionWork } from '../../src/engine/program/program.ts';
+import type { PushContext } from '../../src/engine/program/program.ts';
 
 export type FailingOptions = { readonly way: string };
 

@@ -1,5 +1,5 @@
 // Test program with all three functions: the one that the options name fails at clock 2.
-import { defineProgram } from '../../src/program/program.ts';
+import { defineProgram } from '../../src/engine/program/program.ts';
 
 type Options = { readonly way: string };
 

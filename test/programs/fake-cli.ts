@@ -1,8 +1,8 @@
 // The command line over the fake models and the fake host, for cli-process.test.ts.
-import { runCommandLine } from '../../src/cli/command-line.ts';
-import { endProcess, quietStreams } from '../../src/cli/streams.ts';
-import { forkHost } from '../../src/launcher/fork-host.ts';
-import type { ModelInfo } from '../../src/cli/arguments/request.ts';
+import { runCommandLine } from '../../src/apps/cli/command-line.ts';
+import { endProcess, quietStreams } from '../../src/apps/cli/streams.ts';
+import { forkHost } from '../../src/jobs/launcher/fork-host.ts';
+import type { ModelInfo } from '../../src/apps/cli/arguments/request.ts';
 import { fakeModels } from '../helpers/fake-models.ts';
 
 /** With the options that the demo sets. */

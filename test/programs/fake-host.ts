@@ -4,7 +4,7 @@ import { writeSync } from 'node:fs';
 import { basename } from 'node:path';
 import { limits } from '../../src/base/limits.ts';
 import { SystemError } from '../../src/base/errors.ts';
-import { serveGuardian } from '../../src/launcher/host-process.ts';
+import { serveGuardian } from '../../src/jobs/launcher/host-process.ts';
 import type { Job, JobDone, JobEvent, JobHooks, TrainDone } from '../../src/jobs/job.ts';
 
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);

@@ -1,8 +1,8 @@
 // A process that does not belong to the run: connects, and prints the reason for its refusal.
 import { connect } from 'node:net';
 import { createPrng } from '../../src/base/prng.ts';
-import { readSecret } from '../../src/launcher/secret.ts';
-import { joinMesh, type MeshOptions } from '../../src/transport/tcp/mesh.ts';
+import { readSecret } from '../../src/jobs/launcher/secret.ts';
+import { joinMesh, type MeshOptions } from '../../src/engine/transport/tcp/mesh.ts';
 import { base } from '../helpers/meshes.ts';
 
 type Argument = Partial<Omit<MeshOptions, 'secret'>> & {

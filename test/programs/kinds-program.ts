@@ -1,8 +1,8 @@
 // Test program: every kind of inc and every way to read, on integers, so that sums are exact in any order. `incsOf`
 // returns the increments of a push, for the test's own sum; a push checks the shape of reads.
 import { createPrng } from '../../src/base/prng.ts';
-import { defineProgram, type PartitionWork } from '../../src/program/program.ts';
-import type { TableView } from '../../src/tables/views.ts';
+import { defineProgram, type PartitionWork } from '../../src/engine/program/program.ts';
+import type { TableView } from '../../src/engine/parameter-server/views.ts';
 
 export type KindsOptions = { readonly clocks: number; readonly access?: 'rows' };
 

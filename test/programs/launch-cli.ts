@@ -1,7 +1,7 @@
 // The command line over the fake models and hosts that really join, for the launcher's tests.
-import { runCommandLine } from '../../src/cli/command-line.ts';
-import { endProcess, quietStreams } from '../../src/cli/streams.ts';
-import { forkHost } from '../../src/launcher/fork-host.ts';
+import { runCommandLine } from '../../src/apps/cli/command-line.ts';
+import { endProcess, quietStreams } from '../../src/apps/cli/streams.ts';
+import { forkHost } from '../../src/jobs/launcher/fork-host.ts';
 import { fakeModels } from '../helpers/fake-models.ts';
 
 const hostEntry = new URL('./launch-host.js', import.meta.url);

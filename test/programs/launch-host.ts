@@ -8,7 +8,7 @@ import { createServer, connect, type Socket } from 'node:net';
 import { basename } from 'node:path';
 import { SystemError } from '../../src/base/errors.ts';
 import type { ClusterPlace } from '../../src/base/place.ts';
-import { serveGuardian } from '../../src/launcher/host-process.ts';
+import { serveGuardian } from '../../src/jobs/launcher/host-process.ts';
 import type { Job, JobDone, JobHooks, TrainDone } from '../../src/jobs/job.ts';
 
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);

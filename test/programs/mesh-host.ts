@@ -1,7 +1,7 @@
 // A host in a process of its own: joins, reports that, and either stays until it is killed or sends packets, closes
 // and is free to end.
 import { base, secret } from '../helpers/meshes.ts';
-import { joinMesh } from '../../src/transport/tcp/mesh.ts';
+import { joinMesh } from '../../src/engine/transport/tcp/mesh.ts';
 
 type Argument = { rank: number; size: number; port: number; tls: boolean; leave?: number };
 

@@ -1,6 +1,6 @@
 // Test program for stopping: small pushes, a push that never returns (polling or not), or workers
 // that wait for a slow one.
-import { defineProgram, type PartitionWork } from '../../src/program/program.ts';
+import { defineProgram, type PartitionWork } from '../../src/engine/program/program.ts';
 
 export type PatientOptions = { readonly way: 'small' | 'endless' | 'waits' | 'polls' };
 

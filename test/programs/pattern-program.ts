@@ -1,5 +1,5 @@
 // Test program whose deltas are 64 bytes that one recognises wherever they stand in the open.
-import { defineProgram } from '../../src/program/program.ts';
+import { defineProgram } from '../../src/engine/program/program.ts';
 
 export const pattern = 'The delta of a test: 64 bytes of f32, that nothing else contains';
 const row = new Float32Array(new TextEncoder().encode(pattern).buffer);

@@ -1,8 +1,8 @@
 // Test program with a pipeline: sums the squares of 0 … count − 1 in every clock, while others are in flight. It
 // checks the guarantees of the runtime: pulls come in order, no more than `depth` clocks are ahead, a push reads
 // whole rows, and no delta is lost or folded twice.
-import { defineProgram } from '../../src/program/program.ts';
-import { ranges } from '../../src/schedule/rotation.ts';
+import { defineProgram } from '../../src/engine/program/program.ts';
+import { ranges } from '../../src/engine/scheduler/rotation.ts';
 
 export type PipelineOptions = {
   readonly count: number;

@@ -1,7 +1,7 @@
 // Test program: every push adds 1 to some rows and reads others, different ones at every clock, and compares the
 // read values with the pushes that it must see and those that there are.
 import { createPrng } from '../../src/base/prng.ts';
-import { defineProgram, type PartitionWork } from '../../src/program/program.ts';
+import { defineProgram, type PartitionWork } from '../../src/engine/program/program.ts';
 
 export type ReadingOptions = {
   readonly clocks: number;

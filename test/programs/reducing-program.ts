@@ -1,7 +1,7 @@
 // Test program: pushes that add reals to a table with a reducer, in all ways.
 import { createPrng } from '../../src/base/prng.ts';
-import { defineProgram, type PartitionWork } from '../../src/program/program.ts';
-import type { Reducer } from '../../src/tables/types.ts';
+import { defineProgram, type PartitionWork } from '../../src/engine/program/program.ts';
+import type { Reducer } from '../../src/engine/parameter-server/types.ts';
 
 export type ReducingOptions = { readonly clocks: number; readonly reducer: Reducer };
 

@@ -1,8 +1,8 @@
 // Test thread: writes numbered records of random sizes into a ring as fast as it takes them.
 import { parentPort, workerData } from 'node:worker_threads';
-import { openArena } from '../../src/memory/arena.ts';
-import type { Layout } from '../../src/memory/layout.ts';
-import { openRingWriter } from '../../src/memory/ring.ts';
+import { openArena } from '../../src/engine/memory/arena.ts';
+import type { Layout } from '../../src/engine/memory/layout.ts';
+import { openRingWriter } from '../../src/engine/memory/ring.ts';
 import { ringRecords } from '../helpers/ring-records.ts';
 
 export type RingWriterData = {

@@ -1,10 +1,10 @@
 // Test program whose schedule is planned by its workers: shards pick, as part of a push, the variables that later
 // pushes update. Every update halves a variable. Variables of one group of ten must not be updated at the same
 // time, and the largest come first.
-import { defineProgram } from '../../src/program/program.ts';
+import { defineProgram } from '../../src/engine/program/program.ts';
 import { rangeOf } from '../../src/base/ranges.ts';
-import { createCorrelations } from '../../src/schedule/correlations.ts';
-import type { Phase, ScheduleOptions } from '../../src/schedule/schedule.ts';
+import { createCorrelations } from '../../src/engine/scheduler/correlations.ts';
+import type { Phase, ScheduleOptions } from '../../src/engine/scheduler/schedule.ts';
 import {
   createCoordinator,
   createShard,
@@ -12,7 +12,7 @@ import {
   type PlanOrder,
   type Proposal,
   type Shard,
-} from '../../src/schedule/shards.ts';
+} from '../../src/engine/scheduler/shards.ts';
 
 export type ShardedOptions = {
   readonly variables: number;

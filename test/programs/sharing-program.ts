@@ -1,7 +1,7 @@
 // Test program with a schedule, over one or several hosts: every thread checks that shared values of others have
 // arrived before its turn, and that later ones are not visible yet.
 import { assert } from '../../src/base/assert.ts';
-import { defineProgram, type Context } from '../../src/program/program.ts';
+import { defineProgram, type Context } from '../../src/engine/program/program.ts';
 
 export type SharingOptions = {
   readonly clocks: number;

@@ -1,5 +1,5 @@
 // Test program with schedule and a sparse table: one host runs it, several refuse to.
-import { defineProgram } from '../../src/program/program.ts';
+import { defineProgram } from '../../src/engine/program/program.ts';
 
 export const program = defineProgram<unknown, number, null, null, number>({
   name: 'sparse schedule',

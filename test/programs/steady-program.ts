@@ -1,5 +1,5 @@
 // Test program: adds ones, reads no data; so it runs wherever the rows lie.
-import { defineProgram } from '../../src/program/program.ts';
+import { defineProgram } from '../../src/engine/program/program.ts';
 
 export const program = defineProgram<null, { readonly partition: number }, null>({
   name: 'steady',

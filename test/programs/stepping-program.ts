@@ -1,6 +1,6 @@
 // Test program: workers of a host mark finished clocks in a buffer, some more slowly than others, and find the
 // marks of all others from the clock before.
-import { defineProgram, type PartitionWork } from '../../src/program/program.ts';
+import { defineProgram, type PartitionWork } from '../../src/engine/program/program.ts';
 
 const markWords = 16;
 

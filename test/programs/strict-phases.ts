@@ -1,6 +1,6 @@
 // linear-phases with a rule stricter than its filter: its auditor must find pairs in flight.
-import { defineProgram } from '../../src/program/program.ts';
-import { linearPhases } from '../../src/models/linear/independent/program.ts';
+import { defineProgram } from '../../src/engine/program/program.ts';
+import { linearPhases } from '../../src/models/linear/solvers/scheduled-cd/program.ts';
 
 export const program = defineProgram({
   ...linearPhases,

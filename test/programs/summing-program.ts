@@ -1,7 +1,7 @@
 // Test program with schedule, push and pull: sums the squares of 0 … count − 1 by parts, through partials, an i32
 // table of pushes and an f32 table of the scheduler, and reports the results.
-import { defineProgram } from '../../src/program/program.ts';
-import { ranges } from '../../src/schedule/rotation.ts';
+import { defineProgram } from '../../src/engine/program/program.ts';
+import { ranges } from '../../src/engine/scheduler/rotation.ts';
 
 export type SummingOptions = {
   readonly count: number;

@@ -1,7 +1,7 @@
 // Test program: every push adds 1 to its worker's row in two i32 tables (and to a column of two
 // rows of each), so every reader can count whose clocks it sees, and whether they are whole.
 // Throws, with the numbers, as soon as a read shows part of a clock or breaks its bound.
-import { defineProgram, type PartitionWork } from '../../src/program/program.ts';
+import { defineProgram, type PartitionWork } from '../../src/engine/program/program.ts';
 
 export type TwinOptions = {
   readonly clocks: number;

@@ -8,7 +8,7 @@ import {
   type CodeColumn,
   type NumberColumn,
   type Schema,
-} from '../table/schema.ts';
+} from '../../engine/dataset/schema.ts';
 import { amountOf } from './amounts.ts';
 import { dateOf, localDays, partOfDate } from './dates.ts';
 import { eitherNumber, measureOf } from './numbers.ts';

@@ -15,10 +15,10 @@ import { plansOf, shapeOf } from '../table/profile.ts';
 import { mapWords, vocabularyOf } from './vocabulary.ts';
 import type { CorpusOptions } from './options.ts';
 import { errorAt } from '../parse/codes.ts';
-import { leastOf, mostOf } from '../lists.ts';
-import { filledWith } from '../../memory/integer-arrays.ts';
+import { leastOf, mostOf } from '../../base/lists.ts';
+import { filledWith } from '../../engine/memory/integer-arrays.ts';
 import { parseShare } from '../load/shares.ts';
-import { labelledAt } from '../targets.ts';
+import { labelledAt } from '../../engine/dataset/targets.ts';
 
 /** Defaults for corpora of counts, which lack these facts. */
 const counts = {

@@ -1,13 +1,13 @@
 // Turns parsed blocks of documents into a corpus: the last steps of every corpus reader. Words and counts may be in a
 // spill file (spill/places.ts). Threads then load them into memory for each step.
 import { SystemError } from '../../base/errors.ts';
-import type { Corpus, CorpusBlock } from '../dataset.ts';
+import type { Corpus, CorpusBlock } from '../../engine/dataset/dataset.ts';
 import { limits } from '../../base/limits.ts';
 import { distinctLabels, type Parsed } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
 import { completed, rowsHere } from '../load/shares.ts';
-import { cutDocuments, cutBlocks, type RawRows } from '../rows/cut.ts';
-import { sumOf } from '../lists.ts';
+import { cutDocuments, cutBlocks, type RawRows } from '../../engine/dataset/rows/cut.ts';
+import { sumOf } from '../../base/lists.ts';
 import { classesIn, pickUnknownClasses, renumber, alikeText } from '../load/classes.ts';
 import { joined } from '../../base/joined.ts';
 import type { Format, Probe } from '../probe/shapes.ts';

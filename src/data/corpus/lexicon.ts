@@ -3,7 +3,7 @@
 // so it is deterministic.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { readAddress, readInteger } from '../../memory/address.ts';
+import { readAddress, readInteger } from '../../engine/memory/address.ts';
 import type { Probe } from '../probe/shapes.ts';
 import type { Session } from '../load/session.ts';
 import { countDocuments, type RawBlock } from './blocks.ts';
@@ -12,8 +12,8 @@ import { piecesOf } from './pieces.ts';
 import { isLanguage, languageOf, stopWordsIn, type Language } from './stop-words.ts';
 import { vocabularyOf } from './vocabulary.ts';
 import type { TextOptions } from './options.ts';
-import { countUp, sumOf } from '../lists.ts';
-import { filledWith } from '../../memory/integer-arrays.ts';
+import { countUp, sumOf } from '../../base/lists.ts';
+import { filledWith } from '../../engine/memory/integer-arrays.ts';
 
 /** Default bounds of a word's document frequency: a minimum count, and a maximum share of all documents. */
 export const MIN_DOCUMENTS = 2;

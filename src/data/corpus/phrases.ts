@@ -5,7 +5,7 @@
 import type { Session } from '../load/session.ts';
 import { WORD } from '../parse/word.ts';
 import { linesOf } from './pieces.ts';
-import { countUp } from '../lists.ts';
+import { countUp } from '../../base/lists.ts';
 
 /** Maximum number of pieces of text to scan, 32 MiB in all: enough to find the pairs that matter. */
 const piecesMax = 128;

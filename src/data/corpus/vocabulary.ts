@@ -4,8 +4,8 @@ import { limits } from '../../base/limits.ts';
 import { quoted, errorAt } from '../parse/codes.ts';
 import { bytesOf } from '../open/document.ts';
 import type { Session } from '../load/session.ts';
-import { upTo } from '../lists.ts';
-import { placeIntegers } from '../../memory/integer-arrays.ts';
+import { upTo } from '../../base/lists.ts';
+import { placeIntegers } from '../../engine/memory/integer-arrays.ts';
 
 /** Splits a word list into trimmed lines, ignoring trailing empty lines. */
 function wordLines(text: string): string[] {

@@ -1,5 +1,5 @@
 // Reads the format, size and channels of an image from its file header.
-import type { ImageShape } from '../dataset.ts';
+import type { ImageShape } from '../../engine/dataset/dataset.ts';
 
 /** Reads `length` bytes at offset `at`, or fewer at the end of the file. */
 export type Reader = (at: number, length: number) => Buffer;

@@ -6,8 +6,8 @@ import { extname, join } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { printable } from '../../base/printable.ts';
-import { headOf, type ByteSource } from '../bytes.ts';
-import { plainSamples, denseRows, type ImageShape } from '../dataset.ts';
+import { headOf, type ByteSource } from '../../base/files/bytes.ts';
+import { plainSamples, denseRows, type ImageShape } from '../../engine/dataset/dataset.ts';
 import { isNumber } from '../probe/cells.ts';
 import { breather, fewLabels } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
@@ -19,10 +19,10 @@ import type { DecodeTask, MeasureTask } from '../tasks.ts';
 import { converted, imageFormats, MAGIC_BYTES, otherFormat } from './header.ts';
 import type { ListedImage } from './table.ts';
 import { isForTraining, type LoadedSamples, type SamplesOptions } from '../load/sample-options.ts';
-import { countsOf, someOf, sumOf, where } from '../lists.ts';
+import { countsOf, someOf, sumOf, where } from '../../base/lists.ts';
 import { classesOfSamples, pickUnknownClasses } from '../load/classes.ts';
 import { placeExactLabels } from '../exact-labels.ts';
-import { labelledAt } from '../targets.ts';
+import { labelledAt } from '../../engine/dataset/targets.ts';
 
 /** `named`: images listed in a table, loaded instead of the files under the paths. */
 type ImagesOptions = SamplesOptions & { readonly named?: readonly ListedImage[] };

@@ -8,7 +8,7 @@ import { dirname, isAbsolute, join } from 'node:path';
 import { lastItem } from '../../base/assert.ts';
 import { attempt } from '../../base/attempt.ts';
 import { refuse, SystemError } from '../../base/errors.ts';
-import { headOf } from '../bytes.ts';
+import { headOf } from '../../base/files/bytes.ts';
 import { documentAt } from '../open/document.ts';
 import { isFolder, namedFiles, type NamedFile } from '../open/paths.ts';
 import { lacksLabel } from '../missing.ts';
@@ -17,7 +17,7 @@ import { splitCells } from '../probe/cells.ts';
 import { findDelimiter } from '../probe/delimiter.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';
 import { errorAt } from '../parse/codes.ts';
-import { sumOf, where } from '../lists.ts';
+import { sumOf, where } from '../../base/lists.ts';
 import { createPlainer } from '../open/lines.ts';
 
 export type ListedImage = NamedFile & { readonly label?: string };

@@ -1,11 +1,11 @@
 // Image tasks of a loader thread: measures images, and decodes and scales them to a common size.
 import { limits } from '../../base/limits.ts';
-import type { ImageShape } from '../dataset.ts';
+import type { ImageShape } from '../../engine/dataset/dataset.ts';
 import { addProgress, isCancelled } from '../parse/stream.ts';
 import type { LoaderThread } from '../parse/thread.ts';
 import type { DecodeTask, MeasureTask } from '../tasks.ts';
 import { shapeOfImage } from './header.ts';
-import { headOf, withBytes, type ByteSource, type Bytes } from '../bytes.ts';
+import { headOf, withBytes, type ByteSource, type Bytes } from '../../base/files/bytes.ts';
 import type { Pixels } from './pixels.ts';
 
 /** Most files state the image's dimensions within this many leading bytes. */

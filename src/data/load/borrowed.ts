@@ -5,7 +5,7 @@ import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { World } from '../../base/world.ts';
 import { openScratchFiles } from '../open/scratch.ts';
-import { placeAt, type RemoteFiles, type RemoteFile } from '../remote/address.ts';
+import { placeAt, type RemoteFiles, type RemoteFile } from '../../base/files/address.ts';
 import type { LoaderTask } from '../tasks.ts';
 
 const LINE_FEED = 10;

@@ -7,8 +7,8 @@ import { isNumber } from '../probe/cells.ts';
 import { labelTexts, type Step } from '../tasks.ts';
 import { breather, distinctLabels, type Parsed, type PlacedPiece } from './files.ts';
 import type { SamplesOptions } from './sample-options.ts';
-import { someOf, groupsOf } from '../lists.ts';
-import { placeIntegers } from '../../memory/integer-arrays.ts';
+import { someOf, groupsOf } from '../../base/lists.ts';
+import { placeIntegers } from '../../engine/memory/integer-arrays.ts';
 import type { Session } from './session.ts';
 import { truthPairs } from '../../base/truths.ts';
 

@@ -1,15 +1,15 @@
 // Builds sparse rows from unordered `row column value` entries by counting sort: one pass counts the entries of each
 // row, a second scatters them. Reading the file twice keeps memory at the size of the result. Entries that are spilled
 // to a file are already in row order.
-import type { SampleBlock } from '../dataset.ts';
+import type { SampleBlock } from '../../engine/dataset/dataset.ts';
 import type { MtxShape, Probe } from '../probe/shapes.ts';
 import type { ParseResult, Sink } from '../tasks.ts';
 import type { TripleRules } from '../parse/rules.ts';
 import { parseFiles, type FilePlan } from './files.ts';
 import type { Session } from './session.ts';
 import { errorAt } from '../parse/codes.ts';
-import { sumOf } from '../lists.ts';
-import { allocateCleared } from '../../memory/arena.ts';
+import { sumOf } from '../../base/lists.ts';
+import { allocateCleared } from '../../engine/memory/arena.ts';
 
 /** Maximum number of rows in a block. A block also ends once it has about as many entries as a chunk of text. */
 const BLOCK_ROWS = 1 << 17;

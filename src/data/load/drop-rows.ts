@@ -1,7 +1,7 @@
 // Drops rows from freshly loaded samples, in place. All rows must be in the memory of this host.
-import type { Arena } from '../../memory/arena.ts';
-import type { SampleBlock, Samples } from '../dataset.ts';
-import { sumOf, upTo } from '../lists.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
+import { sumOf, upTo } from '../../base/lists.ts';
 
 /** Moves the given rows, in ascending order, to the start of a block. */
 function compactBlock(

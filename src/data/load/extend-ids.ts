@@ -1,10 +1,10 @@
 // Renumbers the users and items of a warm start's batch by the ids of the saved model. New ids are appended. Integer
 // ids stay a range, which grows at either end, unless it would be mostly gaps: they then become texts.
-import type { Arena } from '../../memory/arena.ts';
-import type { IdTexts, Ratings } from '../dataset.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import type { IdTexts, Ratings } from '../../engine/dataset/dataset.ts';
 import type { Preprocessing } from '../preprocessing.ts';
 import { spanMax } from '../probe/ratings.ts';
-import { ownRatingReader } from '../rows/rating-reader.ts';
+import { ownRatingReader } from '../../engine/dataset/rows/rating-reader.ts';
 import { placeIds, type Numbered } from './ids.ts';
 import { sideIn, type Side } from './rating-plans.ts';
 

@@ -25,7 +25,7 @@ import type { Format, Probe, Probes } from '../probe/shapes.ts';
 import type { Rules } from '../parse/rules.ts';
 import { sizeOf } from './borrowed.ts';
 import type { Session } from './session.ts';
-import { sumOf, upTo } from '../lists.ts';
+import { sumOf, upTo } from '../../base/lists.ts';
 import { renew } from '../open/oddities.ts';
 import { askShared, isBroken } from './shared-tasks.ts';
 

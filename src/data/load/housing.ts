@@ -1,11 +1,11 @@
 // Decides before parsing whether rows stay in memory or spill to a file. Their number is estimated from a few chunks.
-import type { Ratings, Samples } from '../dataset.ts';
+import type { Ratings, Samples } from '../../engine/dataset/dataset.ts';
 import { labelTexts, type ParseResult, type Piece } from '../tasks.ts';
 import type { Probe } from '../probe/shapes.ts';
 import { tasksOf, type FilePlan } from './files.ts';
-import type { SpillFile } from '../spill/places.ts';
+import type { SpillFile } from '../../engine/dataset/spill/places.ts';
 import type { Session } from './session.ts';
-import { sumOf, upTo } from '../lists.ts';
+import { sumOf, upTo } from '../../base/lists.ts';
 
 /** A data set without its blocks: the sizes estimated before parsing. */
 export type SampleSketch = Omit<Samples, 'blocks'>;

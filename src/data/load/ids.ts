@@ -4,14 +4,14 @@
 //   small integers   the id less the smallest one, as if the file had been read for integers
 //   anything else    in the order in which ids first stand in the files
 import { SystemError } from '../../base/errors.ts';
-import { readAddress } from '../../memory/address.ts';
-import type { Arena } from '../../memory/arena.ts';
-import type { Kernels } from '../../memory/signatures.ts';
-import type { IdTexts } from '../dataset.ts';
+import { readAddress } from '../../engine/memory/address.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import type { Kernels } from '../../engine/memory/signatures.ts';
+import type { IdTexts } from '../../engine/dataset/dataset.ts';
 import { idsCell } from '../parse/ids.ts';
 import { spanMax } from '../probe/ratings.ts';
 import { withSession, type Host, type Session } from './session.ts';
-import { filledWith } from '../../memory/integer-arrays.ts';
+import { filledWith } from '../../engine/memory/integer-arrays.ts';
 
 /** The user or item column of a block: `n` numbers at address `at`. */
 export type IdColumn = { readonly n: number; readonly at: number };

@@ -3,7 +3,7 @@
 import { readFile } from 'node:fs/promises';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { plainSamples, denseRows } from '../dataset.ts';
+import { plainSamples, denseRows } from '../../engine/dataset/dataset.ts';
 import type { IdxShape, Probe } from '../probe/shapes.ts';
 import { sourceOf, fewLabels } from './files.ts';
 import type { Session } from './session.ts';
@@ -12,9 +12,9 @@ import { requireStorage } from './text-samples.ts';
 import type { LoadedSamples, SamplesOptions } from './sample-options.ts';
 import { errorAt } from '../parse/codes.ts';
 import { classesOfSamples, pickUnknownClasses } from './classes.ts';
-import { filledWith } from '../../memory/integer-arrays.ts';
+import { filledWith } from '../../engine/memory/integer-arrays.ts';
 import { placeExactLabels } from '../exact-labels.ts';
-import { labelledAt } from '../targets.ts';
+import { labelledAt } from '../../engine/dataset/targets.ts';
 
 /** Positions in a binary file are reported as line 1, with the 1-based byte offset as the column. */
 const sizeError = ({ path }: Probe, column: number, rule: string, found: string) =>

@@ -1,5 +1,5 @@
 // The column offsets (../offsets/fit.ts) of libsvm files: fitted from the first and last lines, applied by the kernel.
-import type { Arena } from '../../memory/arena.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
 import { describeLostDigits, fitOffset, losesDigits } from '../offsets/fit.ts';
 import { listOffsets } from '../offsets/saved.ts';
 import type { Probe } from '../probe/shapes.ts';

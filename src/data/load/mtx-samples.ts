@@ -3,7 +3,7 @@
 // Entries may come in any order, so X is read twice: first to count the entries of each row (or to check the values),
 // then to store them. In a run on several hosts, each host reads the whole file and keeps its own rows.
 import { SystemError } from '../../base/errors.ts';
-import { plainSamples, denseRows, type SampleBlock } from '../dataset.ts';
+import { plainSamples, denseRows, type SampleBlock } from '../../engine/dataset/dataset.ts';
 import { quoted, errorAt } from '../parse/codes.ts';
 import type { CsvRules } from '../parse/rules.ts';
 import type { MtxShape, Probe, Probes } from '../probe/shapes.ts';
@@ -15,9 +15,9 @@ import { ownRows } from './shares.ts';
 import { leftOut, requireStorage } from './text-samples.ts';
 import { isForTraining, type LoadedSamples, type SamplesOptions } from './sample-options.ts';
 import { classesOf, pickUnknownClasses } from './classes.ts';
-import { allocateCleared } from '../../memory/arena.ts';
-import { filledWith } from '../../memory/integer-arrays.ts';
-import { labelledAt } from '../targets.ts';
+import { allocateCleared } from '../../engine/memory/arena.ts';
+import { filledWith } from '../../engine/memory/integer-arrays.ts';
+import { labelledAt } from '../../engine/dataset/targets.ts';
 import { placeExactLabels, readExactLabels } from '../exact-labels.ts';
 
 /** Marks a row that has no label yet. It is not a valid class index, and reads as NaN in f32. */

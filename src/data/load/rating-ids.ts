@@ -1,7 +1,7 @@
 // Parses files of ratings, and turns the ids of users and items into indices from 0. Integer ids in a narrow range are
 // shifted; other ids are numbered by a hash table (ids.ts).
 import { toFault } from '../../base/errors.ts';
-import { leastOf, mostOf, sumOf } from '../lists.ts';
+import { leastOf, mostOf, sumOf } from '../../base/lists.ts';
 import { spanMax } from '../probe/ratings.ts';
 import type { Probes } from '../probe/shapes.ts';
 import type { Piece } from '../tasks.ts';

@@ -1,5 +1,5 @@
 // How ratings are read from files.
-import type { RatingNames } from '../dataset.ts';
+import type { RatingNames } from '../../engine/dataset/dataset.ts';
 import type { FileForm } from '../probe/shapes.ts';
 import type { Housing } from './housing.ts';
 import type { Watch } from './session.ts';

@@ -1,8 +1,8 @@
 // Column offsets (../offsets/fit.ts) and the formats whose readers subtract none: Matrix Market, idx and images.
 import { SystemError } from '../../base/errors.ts';
-import type { Arena } from '../../memory/arena.ts';
-import type { Samples } from '../dataset.ts';
-import { upTo } from '../lists.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { upTo } from '../../base/lists.ts';
 import { describeLostDigits, fitOffset, losesDigits, sampleColumn } from '../offsets/fit.ts';
 import { listOffsets } from '../offsets/saved.ts';
 import type { Probe } from '../probe/shapes.ts';

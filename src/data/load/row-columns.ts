@@ -4,10 +4,10 @@
 //                         whose columns go by position keeps its place, with zeros: Samples.weightColumn.
 //   --exposure COLUMN   → Samples.offsets, its logarithm. The place stays, with zeros: predictions read it in later data.
 import { SystemError } from '../../base/errors.ts';
-import type { Arena } from '../../memory/arena.ts';
-import type { Samples } from '../dataset.ts';
-import { sumOf } from '../lists.ts';
-import { clearColumn, columnOf, findColumn, removeColumn } from '../rows/columns.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { sumOf } from '../../base/lists.ts';
+import { clearColumn, columnOf, findColumn, removeColumn } from '../../engine/dataset/rows/columns.ts';
 import { keepRows } from './drop-rows.ts';
 import type { SamplesOptions } from './sample-options.ts';
 import { rescaleWeights, sumWeights, type Gather } from './weight-scale.ts';

@@ -1,5 +1,5 @@
 // How samples are read from files, and what the reading returns.
-import type { Labelling, Samples } from '../dataset.ts';
+import type { Labelling, Samples } from '../../engine/dataset/dataset.ts';
 import type { FileForm, Format } from '../probe/shapes.ts';
 import type { Housing } from './housing.ts';
 import type { Watch } from './session.ts';

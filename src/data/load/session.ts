@@ -4,12 +4,12 @@ import { assert } from '../../base/assert.ts';
 import { fromFault, toFault } from '../../base/errors.ts';
 import { together, type Talk } from '../../base/together.ts';
 import { partitionsFor, soloWorld, type World } from '../../base/world.ts';
-import type { Arena } from '../../memory/arena.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
 import type { LoaderPool } from '../loader-pool.ts';
-import { closeSpill, openSpill } from '../spill/file.ts';
-import { takePlace, type SpillFile } from '../spill/places.ts';
+import { closeSpill, openSpill } from '../../engine/dataset/spill/file.ts';
+import { takePlace, type SpillFile } from '../../engine/dataset/spill/places.ts';
 import { noteViolation, oddity, createTexts, renew, type Texts } from '../open/oddities.ts';
-import type { RemoteFiles } from '../remote/address.ts';
+import type { RemoteFiles } from '../../base/files/address.ts';
 import { openFiles, type Files } from './borrowed.ts';
 import {
   CONTROL_BYTES,

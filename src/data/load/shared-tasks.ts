@@ -4,7 +4,7 @@ import type { Session } from './session.ts';
 import { deserialize, serialize } from 'node:v8';
 import { assert } from '../../base/assert.ts';
 import type { Failure, ParseResult, ParseTask } from '../tasks.ts';
-import { leastOf, sumOf, upTo, where } from '../lists.ts';
+import { leastOf, sumOf, upTo, where } from '../../base/lists.ts';
 
 type Answer = ParseResult | Failure;
 

@@ -4,9 +4,9 @@
 import { fromFault, SystemError } from '../../base/errors.ts';
 import { rangeOf, type Range } from '../../base/ranges.ts';
 import { partitionsOf } from '../../base/world.ts';
-import type { DataFile, SampleBlock, Samples } from '../dataset.ts';
-import { takeBytes, type SpillFile } from '../spill/places.ts';
-import { cutSamples } from '../rows/cut.ts';
+import type { DataFile, SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
+import { takeBytes, type SpillFile } from '../../engine/dataset/spill/places.ts';
+import { cutSamples } from '../../engine/dataset/rows/cut.ts';
 import { parseFiles, requireRows, type Parsed, type PlacedPiece, type FilePlan } from './files.ts';
 import type { Session } from './session.ts';
 import { isBroken } from './shared-tasks.ts';

@@ -1,7 +1,7 @@
 // Samples from libsvm and CSV text.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { plainSamples, type Labelling, type SampleBlock } from '../dataset.ts';
+import { plainSamples, type Labelling, type SampleBlock } from '../../engine/dataset/dataset.ts';
 import type { Probe } from '../probe/shapes.ts';
 import type { Step } from '../tasks.ts';
 import { numberGroups, classesOf, pickUnknownClasses } from './classes.ts';
@@ -10,7 +10,7 @@ import { houseRows, type Sampled } from './housing.ts';
 import type { Session } from './session.ts';
 import { ownRows, parseShare } from './shares.ts';
 import { isForTraining, type LoadedSamples, type SamplesOptions } from './sample-options.ts';
-import { mostOf, sumOf } from '../lists.ts';
+import { mostOf, sumOf } from '../../base/lists.ts';
 import { chooseIndexOffsets, placeIndexOffsets } from './libsvm-offsets.ts';
 
 /** Keeps only the sizes and addresses of a parsed block. */

@@ -1,6 +1,6 @@
 // The column offsets of a training set or a saved model. A model's parameters refer to the columns minus their offsets.
 // A table has the offsets in its schema, as `offset` of a feature. Data without a schema has `columnOffsets`.
-import type { Schema } from '../table/schema.ts';
+import type { Schema } from '../../engine/dataset/schema.ts';
 
 export type ColumnOffset = { readonly column: number; readonly offset: number };
 

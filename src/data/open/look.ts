@@ -9,7 +9,7 @@ import { bitsOf, oddity, renew } from './oddities.ts';
 import { isFolder } from './paths.ts';
 import { isPipe, receive } from './pipe.ts';
 import type { TextFiles } from './text-folder.ts';
-import { inOrder } from '../lists.ts';
+import { inOrder } from '../../base/lists.ts';
 
 export type Asked = Omit<ProbeTask, 'kind' | 'path' | 'place' | 'text' | 'known'>;
 

@@ -1,6 +1,6 @@
 // Converts a file that the parsers cannot read directly. The code for each format is imported on first use.
 import { isCompressed } from '../../base/packings.ts';
-import { openBytes, type Bytes } from '../bytes.ts';
+import { openBytes, type Bytes } from '../../base/files/bytes.ts';
 import { damageOf } from './refused.ts';
 import type { Opened, OpenTask } from '../tasks.ts';
 

@@ -3,7 +3,7 @@ import { closeSync, openSync, statfsSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
 import { bytesText } from '../../base/format.ts';
-import { temporaryFailure } from '../written/failure.ts';
+import { temporaryFailure } from '../../base/files/failure.ts';
 import { lineText, type Cell } from './tables/cells.ts';
 import type { OpenTask } from '../tasks.ts';
 import { goOn } from '../parse/stream.ts';

@@ -8,8 +8,8 @@ import { isatty } from 'node:tty';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { isCancelled, aborted } from '../parse/stream.ts';
-import { temporaryFailure } from '../written/failure.ts';
-import type { ScratchFile } from './scratch.ts';
+import { temporaryFailure } from '../../base/files/failure.ts';
+import type { ScratchFile } from '../../base/files/address.ts';
 import type { Note } from '../tasks.ts';
 
 const TICK_MS = 100;

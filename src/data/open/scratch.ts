@@ -4,10 +4,10 @@ import { rmSync } from 'node:fs';
 import { mkdir, open, rm, type FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import type { ScratchFile } from '../../base/files/address.ts';
 import { makeOwnFolder } from '../../base/own-folders.ts';
-import { temporaryFailure } from '../written/failure.ts';
+import { temporaryFailure } from '../../base/files/failure.ts';
 
-export type ScratchFile = { readonly place: string; readonly file: FileHandle };
 
 const all = { recursive: true, force: true, maxRetries: 3 } as const;
 

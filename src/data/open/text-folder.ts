@@ -3,7 +3,7 @@
 //
 //     news/sport/1.txt    news/money/1    ──>    text,class
 import { limits } from '../../base/limits.ts';
-import { headOf } from '../bytes.ts';
+import { headOf } from '../../base/files/bytes.ts';
 import { isImage } from '../images/header.ts';
 import { isBinary } from '../probe/unknown.ts';
 import type { Session } from '../load/session.ts';
@@ -14,7 +14,7 @@ import { namedFiles, type NamedFile } from './paths.ts';
 import type { Cell } from './tables/cells.ts';
 import { errorAt } from '../parse/codes.ts';
 import type { Note, OpenTask } from '../tasks.ts';
-import { someOf } from '../lists.ts';
+import { someOf } from '../../base/lists.ts';
 
 /** Files that are not texts, but data or a program. */
 const others = /\.(csv|tsv|jsonl?|xlsx?|parquet|arff|libsvm|svm|npy|npz|idx|gz|zip|py|ipynb|xml)$/i;

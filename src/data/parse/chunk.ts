@@ -17,7 +17,7 @@ import type { Rules, TripleRules } from './rules.ts';
 import { keepNumbers, putNumbers } from './in-file.ts';
 import { call, keep, type LoaderThread } from './thread.ts';
 import { runParser } from './lines.ts';
-import { upTo } from '../lists.ts';
+import { upTo } from '../../base/lists.ts';
 
 /** Stores dense rows: as u8 while all values so far are integers in 0..255, else as f32. */
 function keepDense({ thread, task }: Lines, rows: number, value: number, dense: Dense) {

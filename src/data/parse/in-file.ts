@@ -1,11 +1,11 @@
 // Runs steps (../tasks.ts) on a loader thread, and handles values that are in the spill file. These are written to the
 // file when parsed, and read into scratch for each step.
 import { assert } from '../../base/assert.ts';
-import { withSpill, type Extent, type OpenSpill } from '../spill/file.ts';
-import { byteOf, isInFile, takePlace, type SpillFile } from '../spill/places.ts';
+import { withSpill, type Extent, type OpenSpill } from '../../engine/dataset/spill/file.ts';
+import { byteOf, isInFile, takePlace, type SpillFile } from '../../engine/dataset/spill/places.ts';
 import type { ParseTask, Step, StepsTask } from '../tasks.ts';
 import { keep, call, type LoaderThread } from './thread.ts';
-import type { NamedArguments } from '../../memory/signatures.ts';
+import type { NamedArguments } from '../../engine/memory/signatures.ts';
 import { isCancelled } from './stream.ts';
 
 /** True if this chunk stays in memory. Selects an evenly spread `share` of the chunks. */

@@ -4,11 +4,11 @@ import { limits } from '../../base/limits.ts';
 import { assert } from '../../base/assert.ts';
 import { code, type Violation } from './codes.ts';
 import { call, LABEL_ENTRIES, LABEL_ENTRY_BYTES, type LoaderThread } from './thread.ts';
-import type { KernelName, NamedArguments } from '../../memory/signatures.ts';
+import type { KernelName, NamedArguments } from '../../engine/memory/signatures.ts';
 import type { BlockLabels, ParseResult, ParseTask, Piece } from '../tasks.ts';
-import { denseBlock } from '../dataset.ts';
-import { readAddress } from '../../memory/address.ts';
-import { readerArguments } from '../../memory/reader-arguments.ts';
+import { denseBlock } from '../../engine/dataset/dataset.ts';
+import { readAddress } from '../../engine/memory/address.ts';
+import { readerArguments } from '../../engine/memory/reader-arguments.ts';
 import type { Profile } from './chunk-profile.ts';
 
 /** The mutable result of a parse task in progress. */

@@ -3,7 +3,7 @@
 import { limits } from '../../base/limits.ts';
 import { runKernel, sparseRows, type Lines, type Output } from './kernel.ts';
 import type { BagRules, CsvRules, LibsvmRules, Rules, TripleRules } from './rules.ts';
-import type { Labelling } from '../dataset.ts';
+import type { Labelling } from '../../engine/dataset/dataset.ts';
 import { outputs } from './thread.ts';
 import { runNamed } from './ids.ts';
 import { runText } from './text.ts';

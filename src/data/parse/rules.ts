@@ -1,5 +1,5 @@
 // Rules by which a parser reads a text: plain data, sent with each chunk (tasks.ts).
-import type { Labelling } from '../dataset.ts';
+import type { Labelling } from '../../engine/dataset/dataset.ts';
 import type { BagShape, Shift, CsvShape, RatingsShape } from '../probe/shapes.ts';
 
 export type LibsvmRules = {

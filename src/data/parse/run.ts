@@ -22,7 +22,7 @@ import { unreadableText } from '../open/unreadable.ts';
 import { addProgress, isCancelled, goOn } from './stream.ts';
 import type { LoaderThread } from './thread.ts';
 import { readChunk } from './window.ts';
-import { withBytes } from '../bytes.ts';
+import { withBytes } from '../../base/files/bytes.ts';
 import type { Lines, Progress } from './kernel.ts';
 import { noteOddities } from '../open/oddities.ts';
 import { mergePairs } from '../pairs.ts';

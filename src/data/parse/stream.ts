@@ -2,7 +2,7 @@
 import { createReadStream } from 'node:fs';
 import { SystemError } from '../../base/errors.ts';
 import { controlCell, PROGRESS_CELL, type Source } from '../tasks.ts';
-import { PIECE_BYTES } from '../bytes.ts';
+import { PIECE_BYTES } from '../../base/files/bytes.ts';
 
 export function isCancelled(control: SharedArrayBuffer): boolean {
   return Atomics.load(new Int32Array(control), controlCell.cancel) !== 0;

@@ -6,11 +6,11 @@
 //             output of the kernel, then copied to the arena at its exact size
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
-import { openArena } from '../../memory/arena.ts';
-import { instantiate, type MeterKernels } from '../../memory/kernels.ts';
-import { scratchAt, type Layout } from '../../memory/layout.ts';
-import { callsBy } from '../../memory/named.ts';
-import { readerArguments } from '../../memory/reader-arguments.ts';
+import { openArena } from '../../engine/memory/arena.ts';
+import { instantiate, type MeterKernels } from '../../engine/memory/kernels.ts';
+import { scratchAt, type Layout } from '../../engine/memory/layout.ts';
+import { callsBy } from '../../engine/memory/named.ts';
+import { readerArguments } from '../../engine/memory/reader-arguments.ts';
 
 export type LoaderData = {
   readonly memory: WebAssembly.Memory;

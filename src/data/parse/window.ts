@@ -4,7 +4,7 @@
 //   file    …│······k·c·········line·feed│line│line│… (k+1)·c ·····line·feed│…
 //   chunk k                              └────────── one parse ────────────┘
 import { limits } from '../../base/limits.ts';
-import type { Bytes } from '../bytes.ts';
+import type { Bytes } from '../../base/files/bytes.ts';
 import type { LoaderThread } from './thread.ts';
 import type { Source } from '../tasks.ts';
 

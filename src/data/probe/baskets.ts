@@ -8,7 +8,7 @@ import { usualCells } from './delimiter.ts';
 import type { Dialect } from './dialect.ts';
 import type { HeadLine } from './head.ts';
 import { candidates } from './roles.ts';
-import { countsOf, upTo, groupsOf } from '../lists.ts';
+import { countsOf, upTo, groupsOf } from '../../base/lists.ts';
 import type { Layer } from './layout.ts';
 
 /** Lines or cells with the items of a purchase. */

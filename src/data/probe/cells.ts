@@ -4,7 +4,7 @@ import { amountIn } from '../cells/amounts.ts';
 import { PLAIN } from '../cells/numbers.ts';
 import { western } from '../cells/western.ts';
 import { isMissing } from '../missing.ts';
-import { upTo } from '../lists.ts';
+import { upTo } from '../../base/lists.ts';
 
 /** A formatted ("dressed") number: 1.234,5 · 1 234,5 · $1,234.50 · 12 % */
 const DRESSED =

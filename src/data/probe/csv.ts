@@ -13,7 +13,7 @@ import {
   withoutLines,
   type Head,
 } from './head.ts';
-import { someOf, where } from '../lists.ts';
+import { someOf, where } from '../../base/lists.ts';
 import { layerOf } from './layout.ts';
 import { sampleColumn } from '../offsets/fit.ts';
 

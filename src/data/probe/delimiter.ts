@@ -15,7 +15,7 @@ import {
   splitCells,
   type Rows,
 } from './cells.ts';
-import { countsOf } from '../lists.ts';
+import { countsOf } from '../../base/lists.ts';
 
 /** Candidate delimiters, in order of preference. */
 export const DELIMITERS = [',', '\t', ';', '|', ' '];

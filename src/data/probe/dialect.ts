@@ -11,7 +11,7 @@ import { kindOf, splitCells, isFilled } from './cells.ts';
 import { findDelimiter, usualCells, type Known } from './delimiter.ts';
 import type { HeadLine } from './head.ts';
 import { findNames, isRule, judgeHeader, linesAbout, namesBeside, type Split } from './names.ts';
-import { someOf } from '../lists.ts';
+import { someOf } from '../../base/lists.ts';
 
 export type Dialect = {
   readonly delimiter: string;

@@ -6,7 +6,7 @@ import { QUOTED } from './delimiter.ts';
 import { csvShape } from './csv.ts';
 import { readDialect } from './dialect.ts';
 import { tableLines, type Head } from './head.ts';
-import { where, sumOf } from '../lists.ts';
+import { where, sumOf } from '../../base/lists.ts';
 
 /** Common names of the text column. If a table has several, the first is used. */
 export const textNames = [

@@ -11,7 +11,7 @@ import { isTotalName, SUBTOTAL } from './below.ts';
 import { isNumber, isText, splitCells, filledAt, type Rows } from './cells.ts';
 import type { Dialect } from './dialect.ts';
 import type { ProbeTask } from '../tasks.ts';
-import { sumOf, upTo } from '../lists.ts';
+import { sumOf, upTo } from '../../base/lists.ts';
 import { isMissing } from '../missing.ts';
 
 type Write = (cells: readonly (string | undefined)[]) => void;

@@ -17,7 +17,7 @@ import {
 } from './cells.ts';
 import type { Known } from './delimiter.ts';
 import type { HeadLine } from './head.ts';
-import { someOf } from '../lists.ts';
+import { someOf } from '../../base/lists.ts';
 
 export type Split = { readonly line: HeadLine; readonly cells: readonly string[] };
 

@@ -3,7 +3,7 @@ import { truthValues } from '../../base/truths.ts';
 import { spellingsOf } from '../table/codes.ts';
 import { kindOf, isFilled } from './cells.ts';
 import type { Mark } from './shapes.ts';
-import { upTo } from '../lists.ts';
+import { upTo } from '../../base/lists.ts';
 
 const words = {
   '2':

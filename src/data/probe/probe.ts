@@ -15,7 +15,7 @@ import { ratingsShape } from './ratings.ts';
 import { refuseForeign, refuseUnknown, tableEvidence } from './unknown.ts';
 import { imageFormats, isImage, MAGIC_BYTES } from '../images/header.ts';
 import { hasOddQuotes, wrappingOf } from '../open/recognise.ts';
-import { headOf, withBytes } from '../bytes.ts';
+import { headOf, withBytes } from '../../base/files/bytes.ts';
 import type { Layout } from './layout.ts';
 
 /** Head sizes to try, in order. The last one holds the longest allowed line. */

@@ -11,7 +11,7 @@ import { candidates, isVisit, timesFrom } from './roles.ts';
 import type { Layer } from './layout.ts';
 import { errorAt, quoted } from '../parse/codes.ts';
 import { isTotalName } from './below.ts';
-import { upTo } from '../lists.ts';
+import { upTo } from '../../base/lists.ts';
 
 /**
  * Minimum number of item columns, and minimum number of columns if there is no header. A narrower table may be one

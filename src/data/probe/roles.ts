@@ -1,11 +1,11 @@
 // Decides which columns of a rating file are the user, the item and the rating: from the options, else from common
 // column names in many languages.
 import { SystemError } from '../../base/errors.ts';
-import type { RatingNames } from '../dataset.ts';
+import type { RatingNames } from '../../engine/dataset/dataset.ts';
 import { quoted, errorAt } from '../parse/codes.ts';
 import type { RatingColumns } from './shapes.ts';
 import { areOpinions, marksOf } from './opinions.ts';
-import { someOf, upTo, where } from '../lists.ts';
+import { someOf, upTo, where } from '../../base/lists.ts';
 import { cellsAt, filledAt, isAmount } from './cells.ts';
 
 type Role = keyof RatingColumns;

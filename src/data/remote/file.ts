@@ -7,14 +7,13 @@ import { pipeline } from 'node:stream/promises';
 import { createBrotliDecompress, createInflate, createInflateRaw } from 'node:zlib';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { headOf } from '../bytes.ts';
-import type { ScratchFile } from '../open/scratch.ts';
-import { temporaryFailure } from '../written/failure.ts';
+import { headOf } from '../../base/files/bytes.ts';
+import type { ScratchFile, RemoteFile } from '../../base/files/address.ts';
+import { temporaryFailure } from '../../base/files/failure.ts';
 import type { Connection, Reply } from './connection.ts';
 import type { Patience } from './patience.ts';
 import { damageOf } from '../open/refused.ts';
 import { assertBounded } from '../open/packed/bound.ts';
-import type { RemoteFile } from './address.ts';
 
 /** The offset at which a response body starts, and the size of the whole file if the server reports it. */
 type Extent = { readonly first: number; readonly bytes: number | undefined };

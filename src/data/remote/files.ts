@@ -1,9 +1,9 @@
 // Opens the remote files of a job. All other code refers to such a file by its address without secrets.
 import { openScratchFiles } from '../open/scratch.ts';
-import { shownAddress } from './address.ts';
+import { shownAddress } from '../../base/files/address.ts';
 import { openConnection } from './connection.ts';
 import { openRemoteFile } from './file.ts';
-import { inOrder } from '../lists.ts';
+import { inOrder } from '../../base/lists.ts';
 
 /** Gives each address a unique name, since two may differ only in their secrets. */
 function namesOf(addresses: readonly string[]): ReadonlyMap<string, string> {

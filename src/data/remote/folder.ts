@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
 import { makeOwnFolder } from '../../base/own-folders.ts';
-import { shownAddress } from './address.ts';
+import { shownAddress } from '../../base/files/address.ts';
 import { openConnection, type Connection, type Ask } from './connection.ts';
 import { openRemoteFile } from './file.ts';
 

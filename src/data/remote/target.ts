@@ -2,7 +2,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { AwsV4Signer } from 'aws4fetch';
 import { SystemError } from '../../base/errors.ts';
-import { isS3, shownAddress } from './address.ts';
+import { isS3, shownAddress } from '../../base/files/address.ts';
 import type { Account } from './credentials.ts';
 
 type Headers = Readonly<Record<string, string>>;

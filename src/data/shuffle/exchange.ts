@@ -5,11 +5,11 @@ import { free } from '../../base/free.ts';
 import { limits } from '../../base/limits.ts';
 import type { Range } from '../../base/ranges.ts';
 import type { Talk } from '../../base/together.ts';
-import type { Arena } from '../../memory/arena.ts';
-import type { DataFile } from '../dataset.ts';
-import { sumOf } from '../lists.ts';
-import { withSpill, type OpenSpill } from '../spill/file.ts';
-import { byteOf, isInFile } from '../spill/places.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import type { DataFile } from '../../engine/dataset/dataset.ts';
+import { sumOf } from '../../base/lists.ts';
+import { withSpill, type OpenSpill } from '../../engine/dataset/spill/file.ts';
+import { byteOf, isInFile } from '../../engine/dataset/spill/places.ts';
 import type { Move, RowPermutation } from './permutation.ts';
 
 /** Bytes in memory or in the spill file (spill/places.ts). */

@@ -7,14 +7,14 @@
 import { limits } from '../../base/limits.ts';
 import { together } from '../../base/together.ts';
 import type { World } from '../../base/world.ts';
-import { align } from '../../memory/address.ts';
-import type { Arena } from '../../memory/arena.ts';
-import type { SampleBlock, Samples, Target } from '../dataset.ts';
+import { align } from '../../engine/memory/address.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import type { SampleBlock, Samples, Target } from '../../engine/dataset/dataset.ts';
 import { placeExactLabels, readExactLabels } from '../exact-labels.ts';
-import { sumOf } from '../lists.ts';
-import { openIndex, rowBytes } from '../rows/file-blocks.ts';
-import { cutSamples } from '../rows/cut.ts';
-import { labelledAt, withTarget } from '../targets.ts';
+import { sumOf } from '../../base/lists.ts';
+import { openIndex, rowBytes } from '../../engine/dataset/rows/file-blocks.ts';
+import { cutSamples } from '../../engine/dataset/rows/cut.ts';
+import { labelledAt, withTarget } from '../../engine/dataset/targets.ts';
 import { moveRows, type RowArray, type Span, type Transfer } from './exchange.ts';
 import { createRowPermutation } from './permutation.ts';
 

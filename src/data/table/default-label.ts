@@ -21,7 +21,7 @@ import { hasIntegers, present } from './numbers.ts';
 import { isProse } from './reasons.ts';
 import type { TableOptions, LoadedSamples, SamplesOptions } from '../load/sample-options.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
-import type { LabelChoice } from '../dataset.ts';
+import type { LabelChoice } from '../../engine/dataset/dataset.ts';
 import { findColumn, namedColumns } from './find-columns.ts';
 import type { Habits, Judgement } from './judgement.ts';
 

@@ -7,7 +7,7 @@ import { nameOf, reference } from './names.ts';
 import { recordsOf } from './plan.ts';
 import { isForTraining, type SamplesOptions } from '../load/sample-options.ts';
 import { plainRange, type ColumnFacts } from './facts.ts';
-import type { FeatureColumn } from './schema.ts';
+import type { FeatureColumn } from '../../engine/dataset/schema.ts';
 import type { FilePlacing } from './placing.ts';
 
 /** A feature with the statistics of its parsed values, and the cells that could not be read. */

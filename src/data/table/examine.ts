@@ -19,7 +19,7 @@ import { mayHaveParts, TEXTS } from './parts.ts';
 import { profile, shapeOf } from './profile.ts';
 import { isProse } from './reasons.ts';
 import { areLongCodes, mayHaveLongCodes } from './offsets.ts';
-import { where } from '../lists.ts';
+import { where } from '../../base/lists.ts';
 
 type ColumnTypes = {
   /** The type of each column, by index. */

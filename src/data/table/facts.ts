@@ -3,7 +3,7 @@
 import { assert } from '../../base/assert.ts';
 import type { PlacedPiece } from '../load/files.ts';
 import type { CsvShape } from '../probe/shapes.ts';
-import { countUp, sumOf } from '../lists.ts';
+import { countUp, sumOf } from '../../base/lists.ts';
 import { namedColumns, type Named } from './find-columns.ts';
 
 export const FACTS_BYTES = 400;

@@ -4,8 +4,8 @@ import { didYouMean } from '../../base/suggest.ts';
 import { quoted, errorAt } from '../parse/codes.ts';
 import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
 import { folded } from './rewritten-names.ts';
-import { someOf, upTo } from '../lists.ts';
-import type { ColumnPlace } from './schema.ts';
+import { someOf, upTo } from '../../base/lists.ts';
+import type { ColumnPlace } from '../../engine/dataset/schema.ts';
 
 export type Named = Required<ColumnPlace>;
 

@@ -18,9 +18,9 @@ import {
 } from './names.ts';
 import { enough, hasIntegers, judgeNumber, present } from './numbers.ts';
 import { judgeChoices, judgeNumbers, numberedDay } from './parts.ts';
-import { dateColumn, type CellForm, type Reason } from './schema.ts';
+import { dateColumn, type CellForm, type Reason } from '../../engine/dataset/schema.ts';
 import type { TableOptions } from '../load/sample-options.ts';
-import { groupsOf } from '../lists.ts';
+import { groupsOf } from '../../base/lists.ts';
 import { foldedLabel } from '../load/classes.ts';
 import type { Habits, Judgement, Judged } from './judgement.ts';
 

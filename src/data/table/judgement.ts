@@ -1,5 +1,5 @@
 // The result of judging a column: its type, or the reason to leave it out.
-import type { CellForm, Reason } from './schema.ts';
+import type { CellForm, Reason } from '../../engine/dataset/schema.ts';
 
 /** A file's conventions for numbers and dates. Unambiguous columns decide them for the ambiguous ones. */
 export type Habits = { readonly decimal: ',' | '.'; readonly dayFirst: boolean };

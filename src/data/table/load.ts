@@ -19,16 +19,16 @@ import type { Step } from '../tasks.ts';
 import { cellDoubts, dateNotes, rowDoubts, tallied } from './doubts.ts';
 import { withLastDates } from './extend-schema.ts';
 import { knownTexts, PLAN_CELLS, planCells } from './plan.ts';
-import { columnNames, type Schema } from './schema.ts';
+import { columnNames, type Schema } from '../../engine/dataset/schema.ts';
 import { plansOf, shapeOf } from './profile.ts';
 import { study, studyWithSchema, type TableReading } from './study.ts';
 import { takeTargets, widthsOf } from './targets.ts';
 import { weightsIn, withMeans, type PlacedRows } from './weighted-means.ts';
 import { isForTraining, type LoadedSamples, type SamplesOptions } from '../load/sample-options.ts';
 import type { TableRules } from '../parse/rules.ts';
-import { sumOf } from '../lists.ts';
-import { placeIntegers } from '../../memory/integer-arrays.ts';
-import { plainSamples } from '../dataset.ts';
+import { sumOf } from '../../base/lists.ts';
+import { placeIntegers } from '../../engine/memory/integer-arrays.ts';
+import { plainSamples } from '../../engine/dataset/dataset.ts';
 import type { FilePlacing } from './placing.ts';
 
 /** Fills missing cells with the mean of their column. In columns without a mean the cells stay missing. */

@@ -8,10 +8,10 @@ import { SystemError } from '../../base/errors.ts';
 import { quoted, errorAt } from '../parse/codes.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
 import { findRewritten, folded } from './rewritten-names.ts';
-import { ownColumns, type ColumnPlace, type Schema } from './schema.ts';
+import { ownColumns, type ColumnPlace, type Schema } from '../../engine/dataset/schema.ts';
 import { allColumns } from './targets.ts';
 import { distinctNames } from '../probe/csv.ts';
-import { groupsOf, someOf } from '../lists.ts';
+import { groupsOf, someOf } from '../../base/lists.ts';
 
 /** Groups the field indices of a file by their names, normalized with `key`. */
 const fieldsBy = (names: readonly string[], key: (name: string) => string) =>

@@ -1,7 +1,7 @@
 // Guesses the meaning of a column from its name.
 import { quoted } from '../parse/codes.ts';
 import type { ColumnFacts } from './facts.ts';
-import type { Schema } from './schema.ts';
+import type { Schema } from '../../engine/dataset/schema.ts';
 
 /** Nouns that may precede "id" in a one-word name, so that userid is an id, but paid, valid and fluid are not. */
 const OWNERS =

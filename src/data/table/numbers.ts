@@ -7,10 +7,10 @@ import { quoted, errorAt } from '../parse/codes.ts';
 import { BOTH_TIMES, distinctNumbers, plainRange, cellsWith, type ColumnFacts } from './facts.ts';
 import { bitsIn, marksNote, marksOf } from './marks.ts';
 import { nameOf, reference } from './names.ts';
-import type { CellForm } from './schema.ts';
+import type { CellForm } from '../../engine/dataset/schema.ts';
 import type { TableOptions } from '../load/sample-options.ts';
 import type { CsvShape } from '../probe/shapes.ts';
-import { sumOf } from '../lists.ts';
+import { sumOf } from '../../base/lists.ts';
 import type { Habits, Judged, Judgement } from './judgement.ts';
 
 /** Maximum share of non-numeric cells in a numeric column: typos, markers for missing values. */

@@ -1,13 +1,13 @@
 // Finds lines of a table that are not data: totals, whose target is the sum of all other targets, and repeated headers
 // in concatenated files. Their labels are read as missing, so the lines are dropped.
-import type { Samples } from '../dataset.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
 import { breather } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
 import { ofOwnRows } from '../load/shares.ts';
 import { SUBTOTAL } from '../probe/below.ts';
 import { distinctNumbers, numberRange, type ColumnFacts } from './facts.ts';
 import { nameOf } from './names.ts';
-import { sumOf } from '../lists.ts';
+import { sumOf } from '../../base/lists.ts';
 import type { FilePlacing, LabelPlan } from './placing.ts';
 import { viewLabels } from '../exact-labels.ts';
 

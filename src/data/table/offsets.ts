@@ -12,7 +12,7 @@ import { distinctNumbers, numberRange, plainRange, type ColumnFacts } from './fa
 import { nameOf } from './names.ts';
 import { present } from './numbers.ts';
 import { daysOf } from './parts.ts';
-import type { FeatureColumn, Schema } from './schema.ts';
+import type { FeatureColumn, Schema } from '../../engine/dataset/schema.ts';
 
 /** The range of a column's numbers, or of those that are not outliers, if it needs an offset. */
 export function findFarRange(

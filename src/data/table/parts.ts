@@ -21,8 +21,8 @@ import {
   type FeatureColumn,
   type NumberColumn,
   type Schema,
-} from './schema.ts';
-import { countUp } from '../lists.ts';
+} from '../../engine/dataset/schema.ts';
+import { countUp } from '../../base/lists.ts';
 import type { Judged, Judgement } from './judgement.ts';
 import type { FilePlacing } from './placing.ts';
 

@@ -1,5 +1,5 @@
 // The fields of a file that hold a schema's features and label, and how they are read.
-import type { CellForm, FeatureColumn } from './schema.ts';
+import type { CellForm, FeatureColumn } from '../../engine/dataset/schema.ts';
 import type { Habits } from './judgement.ts';
 
 /** Maps the entries of a word table to the words of a column (src/data/corpus). `table` and `map` are addresses. */

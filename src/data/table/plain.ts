@@ -1,5 +1,5 @@
 // Tables of plain numbers: recognises them by their first lines, and builds their schema without examining all cells.
-import { upTo } from '../lists.ts';
+import { upTo } from '../../base/lists.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';
 import { requireStorage } from '../load/text-samples.ts';
 import { errorAt } from '../parse/codes.ts';
@@ -9,7 +9,7 @@ import { SCHEMA_COLUMNS } from './load.ts';
 import { matchSchema } from './match.ts';
 import { isMeasureName, isPlaceName, isPlainName, isYearName } from './names.ts';
 import { shapeOf } from './profile.ts';
-import { placeOf, type FeatureColumn, type Schema } from './schema.ts';
+import { placeOf, type FeatureColumn, type Schema } from '../../engine/dataset/schema.ts';
 import type { TableReading } from './study.ts';
 import { fieldsOf } from './targets.ts';
 import type { Preprocessing } from '../preprocessing.ts';

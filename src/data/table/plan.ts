@@ -19,10 +19,10 @@ import {
   type NumberColumn,
   type Schema,
   type WordsColumn,
-} from './schema.ts';
+} from '../../engine/dataset/schema.ts';
 import { truthValues } from '../../base/truths.ts';
 import type { SamplesOptions, TableOptions } from '../load/sample-options.ts';
-import { upTo } from '../lists.ts';
+import { upTo } from '../../base/lists.ts';
 import type { Habits, Judgement } from './judgement.ts';
 import type { FilePlacing } from './placing.ts';
 

@@ -6,7 +6,7 @@ import type { Rules, LineForm } from '../parse/rules.ts';
 import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
 import { gatherFacts, type ColumnFacts } from './facts.ts';
 import { knownCodes, knownTask } from './codes.ts';
-import { upTo } from '../lists.ts';
+import { upTo } from '../../base/lists.ts';
 
 export const shapeOf = (probe: Probe) => probe.shape as CsvShape;
 

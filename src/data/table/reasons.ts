@@ -2,7 +2,7 @@
 import { dateOf } from '../cells/dates.ts';
 import { western } from '../cells/western.ts';
 import type { ColumnFacts } from './facts.ts';
-import type { LeftOut, Reason } from './schema.ts';
+import type { LeftOut, Reason } from '../../engine/dataset/schema.ts';
 import type { Judgement } from './judgement.ts';
 
 const SAMPLE = 24;

@@ -1,6 +1,6 @@
 // Determines how a table is read: a training set by its own cells, a later file by the schema of a trained model.
 import { SystemError } from '../../base/errors.ts';
-import type { Labelling } from '../dataset.ts';
+import type { Labelling } from '../../engine/dataset/dataset.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';
 import type { Session } from '../load/session.ts';
 import { lacksLabel } from '../missing.ts';
@@ -24,7 +24,7 @@ import { buildSchema } from './plan.ts';
 import type { FilePlacing, LabelPlan, Numbering } from './placing.ts';
 import { profile, shapeOf } from './profile.ts';
 import { leftOutText } from './reasons.ts';
-import type { CellForm, Schema } from './schema.ts';
+import type { CellForm, Schema } from '../../engine/dataset/schema.ts';
 import { allColumns, checkTargets, judgeTarget, widthsOf } from './targets.ts';
 import { learnWords, lexiconOf } from './vocabularies.ts';
 import { fitTableOffsets } from './offsets.ts';

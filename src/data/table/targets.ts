@@ -6,8 +6,8 @@
 // Files that are read later may lack some of the targets.
 import { refuse, SystemError } from '../../base/errors.ts';
 import { unknownClassTarget } from '../../base/unknown-classes.ts';
-import type { Arena } from '../../memory/arena.ts';
-import type { SampleBlock, Samples, Target } from '../dataset.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import type { SampleBlock, Samples, Target } from '../../engine/dataset/dataset.ts';
 import { classNames } from '../load/classes.ts';
 import { isNumber } from '../probe/cells.ts';
 import type { ColumnFacts } from './facts.ts';
@@ -15,13 +15,13 @@ import { findColumn, type Named } from './find-columns.ts';
 import { CATEGORIES_MAX } from './judge.ts';
 import { nameOf } from './names.ts';
 import { judgeNumber } from './numbers.ts';
-import { placeOf, widthOf, type FeatureColumn, type Schema, type TargetColumn } from './schema.ts';
+import { placeOf, widthOf, type FeatureColumn, type Schema, type TargetColumn } from '../../engine/dataset/schema.ts';
 import type { LoadedSamples, SamplesOptions, KindOf } from '../load/sample-options.ts';
-import { changeBlocks } from '../rows/file-blocks.ts';
+import { changeBlocks } from '../../engine/dataset/rows/file-blocks.ts';
 import type { Habits } from './judgement.ts';
 import { placeExactLabels, readExactLabels } from '../exact-labels.ts';
-import { sumOf } from '../lists.ts';
-import { cutSamples } from '../rows/cut.ts';
+import { sumOf } from '../../base/lists.ts';
+import { cutSamples } from '../../engine/dataset/rows/cut.ts';
 
 /** Field indices of the targets, in the order they are named; empty for a single target. @throws ERR_CONFIG */
 export function fieldsOf(

@@ -1,7 +1,7 @@
 // Vocabularies of a table's text columns, and the word tables that their cells are encoded with.
 import { refuse, SystemError } from '../../base/errors.ts';
 import { numberWords, openLexicon } from '../corpus/lexicon.ts';
-import { where } from '../lists.ts';
+import { where } from '../../base/lists.ts';
 import { parseFiles } from '../load/files.ts';
 import type { TableOptions } from '../load/sample-options.ts';
 import type { Session } from '../load/session.ts';
@@ -11,7 +11,7 @@ import type { Probes } from '../probe/shapes.ts';
 import type { ExaminedTable } from './examine.ts';
 import type { Numbering } from './placing.ts';
 import { plansOf, shapeOf } from './profile.ts';
-import type { WordsColumn } from './schema.ts';
+import type { WordsColumn } from '../../engine/dataset/schema.ts';
 
 /** Inverse document frequency, ln((1 + rows) / documents), to six digits. It is near 0 for a word in every row. */
 const rarityOf = (documents: number, rows: number) =>

@@ -1,17 +1,17 @@
 // Column means, optionally weighted by row. They fill in missing cells.
 import { lastItem } from '../../base/assert.ts';
-import type { Samples } from '../dataset.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Session } from '../load/session.ts';
 import { ofOwnRows } from '../load/shares.ts';
 import { findColumn, namedColumns } from './find-columns.ts';
-import type { FeatureColumn, Schema } from './schema.ts';
+import type { FeatureColumn, Schema } from '../../engine/dataset/schema.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';
-import { allocateCleared } from '../../memory/arena.ts';
+import { allocateCleared } from '../../engine/memory/arena.ts';
 import { shapeOf } from './profile.ts';
 import type { Probe } from '../probe/shapes.ts';
 import type { TableReading } from './study.ts';
 import type { Tallied } from './doubts.ts';
-import { sumOf, upTo } from '../lists.ts';
+import { sumOf, upTo } from '../../base/lists.ts';
 
 export type PlacedRows = Pick<Samples, 'rows' | 'blocks' | 'storage' | 'columns' | 'stride'>;
 

@@ -4,8 +4,8 @@
 //
 // JSON has no infinities, no −0 and no Float64Array, so these are written as { "$": … }.
 import { SystemError } from '../../base/errors.ts';
-import type { Kept } from '../../program/passes.ts';
-import type { Plain } from '../../program/pass-state.ts';
+import type { Kept } from '../../engine/program/passes.ts';
+import type { Plain } from '../../engine/program/pass-state.ts';
 
 type Json = string | number | boolean | null | readonly Json[] | { readonly [name: string]: Json };
 

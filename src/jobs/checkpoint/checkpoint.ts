@@ -11,11 +11,11 @@ import { basename, join, resolve } from 'node:path';
 import { SystemError, toFault } from '../../base/errors.ts';
 import { together, type Talk } from '../../base/together.ts';
 import { partitionsFor, type World } from '../../base/world.ts';
-import { isS3 } from '../../data/remote/address.ts';
-import { takeLock, type Lock } from '../../data/written/lock.ts';
-import type { Arena } from '../../memory/arena.ts';
-import type { Keeping, StateFiles } from '../../models/contract/model.ts';
-import type { Kept } from '../../program/passes.ts';
+import { isS3 } from '../../base/files/address.ts';
+import { takeLock, type Lock } from '../../base/files/lock.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import type { Keeping, StateFiles } from '../../models/core/model.ts';
+import type { Kept } from '../../engine/program/passes.ts';
 import type { JobHooks, TrainJob } from '../job.ts';
 import { decodeKept, encodeKept } from './bytes.ts';
 import {

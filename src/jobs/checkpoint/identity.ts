@@ -3,9 +3,9 @@ import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { isProgramPath } from '../../base/program-path.ts';
 import { measureFiles, type DataFile } from '../../data/data-files.ts';
-import { placeAt } from '../../data/remote/address.ts';
+import { placeAt } from '../../base/files/address.ts';
 import { catalogue } from '../../models/catalogue.ts';
-import { defaultsOf, onCommandLine, type ModelOptions } from '../../models/contract/options.ts';
+import { defaultsOf, onCommandLine, type ModelOptions } from '../../models/core/options.ts';
 import type { JobHooks, TrainJob } from '../job.ts';
 import { absoluteJob, optionPaths, renamed, validationFiles } from '../job-files.ts';
 

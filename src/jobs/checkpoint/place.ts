@@ -8,7 +8,7 @@
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { SystemError, toFault } from '../../base/errors.ts';
-import { isAddress, isS3, shownAddress } from '../../data/remote/address.ts';
+import { isAddress, isS3, shownAddress } from '../../base/files/address.ts';
 import {
   checkOpen,
   fetchFile,
@@ -17,10 +17,10 @@ import {
   sendFile,
   withOwnFolder,
 } from '../../data/remote/folder.ts';
-import { writeFailure } from '../../data/written/failure.ts';
-import { makeFolder } from '../../data/written/file.ts';
-import { placeIn, seesLock, type WeightsPlace } from '../../models/contract/model-folder.ts';
-import type { Crew } from '../../models/contract/crew.ts';
+import { writeFailure } from '../../base/files/failure.ts';
+import { makeFolder } from '../../base/files/file.ts';
+import { placeIn, seesLock, type WeightsPlace } from '../../models/store/model-folder.ts';
+import type { Crew } from '../../models/store/crew.ts';
 import { filesOf, folderOf, isState, nextFolder } from './files.ts';
 
 const listName = 'states.json';
@@ -138,7 +138,7 @@ export async function withFilesIn<T>(
     const isHere = await seesLock(crew, join(resolve(directory), lockName));
     return write(isHere ? placeIn(join(resolve(directory), folder), what) : undefined);
   }
-  const { placeAt, reserveAddress } = await import('../../models/contract/remote-model.ts');
+  const { placeAt, reserveAddress } = await import('../../models/store/remote-model.ts');
   const mayWrite = crew.rank === 0 || (await reserveAddress(directory).catch(() => undefined));
   if (mayWrite === undefined) return write(undefined);
   return withOwnFolder((own) => {

@@ -5,24 +5,24 @@
 //   run-0-7.parts/weights-7c….safetensors     by rank 1
 //   run-0-7.state                             format 2: files: [{ file, bytes, sha256, names }, …]
 //
-// The format is the same as for a large model (src/models/contract/parts.ts): each part is a tensor of bytes.
+// The format is the same as for a large model (src/models/store/parts.ts): each part is a tensor of bytes.
 import { open, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { World } from '../../base/world.ts';
-import { isS3 } from '../../data/remote/address.ts';
+import { isS3 } from '../../base/files/address.ts';
 import { fetchFile, withOwnFolder } from '../../data/remote/folder.ts';
-import { closeFile } from '../../data/safetensors.ts';
-import type { Part } from '../../models/contract/card.ts';
-import { openRows, openTensors, type FiledTensor } from '../../models/contract/filed-rows.ts';
-import type { Tensor, StateFiles } from '../../models/contract/model.ts';
-import type { WeightsPlace } from '../../models/contract/model-folder.ts';
-import { writeParts } from '../../models/contract/parts.ts';
-import type { Crew } from '../../models/contract/crew.ts';
-import type { HeldBytes } from '../../program/passes.ts';
-import { unhurried } from '../../supervisor/unhurried.ts';
+import { closeFile } from '../../models/store/safetensors.ts';
+import type { Part } from '../../models/store/card.ts';
+import { openRows, openTensors, type FiledTensor } from '../../models/store/filed-rows.ts';
+import type { Tensor, StateFiles } from '../../models/core/model.ts';
+import type { WeightsPlace } from '../../models/store/model-folder.ts';
+import { writeParts } from '../../models/store/parts.ts';
+import type { Crew } from '../../models/store/crew.ts';
+import type { HeldBytes } from '../../engine/program/passes.ts';
+import { unhurried } from '../../base/unhurried.ts';
 
 /** `names`: the parts that have bytes in this file. */
 export type StateFile = Part & { readonly names: readonly string[] };

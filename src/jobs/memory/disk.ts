@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { SystemError } from '../../base/errors.ts';
 import { bytesText } from '../../base/format.ts';
 import type { Housing, Sketch } from '../../data/load/housing.ts';
-import type { LooseModel } from '../../models/contract/model.ts';
+import type { LooseModel } from '../../models/core/model.ts';
 import { rowBytes } from './room.ts';
 
 /** The `statfs` type number of tmpfs, the file system in memory. */

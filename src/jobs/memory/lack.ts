@@ -3,10 +3,10 @@ import { statSync } from 'node:fs';
 import { SystemError } from '../../base/errors.ts';
 import { bytesText } from '../../base/format.ts';
 import { limits } from '../../base/limits.ts';
-import type { Dataset, Samples } from '../../data/dataset.ts';
+import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import type { Sketch } from '../../data/load/housing.ts';
 import { isPipe } from '../../data/open/pipe.ts';
-import { defaultsOf } from '../../models/contract/options.ts';
+import { defaultsOf } from '../../models/core/options.ts';
 import { loadModels } from '../../models/registry.ts';
 import { estimatedShare, roomOf, emptyRoom } from './room.ts';
 import { canReadFromDisk } from './disk.ts';
@@ -18,7 +18,7 @@ import {
   whyInMemory,
   ownShareOf,
 } from './need.ts';
-import type { LooseModel } from '../../models/contract/model.ts';
+import type { LooseModel } from '../../models/core/model.ts';
 
 /** True if `other` solves the same task as the requested model, from the same labels. */
 function isAlternative(other: LooseModel, { model }: Training, sketch: Sketch): boolean {

@@ -1,12 +1,12 @@
 // The memory that a training takes, computed from the sizes of its data.
 import type { World } from '../../base/world.ts';
-import type { Ratings, Samples } from '../../data/dataset.ts';
+import type { Ratings, Samples } from '../../engine/dataset/dataset.ts';
 import type { Sketch } from '../../data/load/housing.ts';
 import { pairsBytes } from '../../data/pairs.ts';
-import type { JobHost } from '../../supervisor/host.ts';
+import type { JobHost } from '../../engine/supervisor/host.ts';
 import type { JobHooks, TrainJob } from '../job.ts';
 import { rowBytes } from './room.ts';
-import type { LooseModel } from '../../models/contract/model.ts';
+import type { LooseModel } from '../../models/core/model.ts';
 
 /** A training whose memory is planned. */
 export type Training = {

@@ -5,8 +5,8 @@ import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { emptyBytes } from '../../base/threads.ts';
 import type { Sketch } from '../../data/load/housing.ts';
-import { arenaEnd } from '../../memory/layout.ts';
-import type { JobHost } from '../../supervisor/host.ts';
+import { arenaEnd } from '../../engine/memory/layout.ts';
+import type { JobHost } from '../../engine/supervisor/host.ts';
 import type { TrainJob } from '../job.ts';
 
 /** Default fraction of the machine's memory for a run. The rest is for other programs and the file cache. */

@@ -2,9 +2,9 @@
 import { SystemError } from '../../base/errors.ts';
 import { bytesText } from '../../base/format.ts';
 import type { Housing, Sketch } from '../../data/load/housing.ts';
-import type { TrainedModel, LooseModel } from '../../models/contract/model.ts';
-import { hasReport } from '../../models/contract/evaluate.ts';
-import type { JobHost } from '../../supervisor/host.ts';
+import type { TrainedModel, LooseModel } from '../../models/core/model.ts';
+import { hasReport } from '../../models/core/evaluate.ts';
+import type { JobHost } from '../../engine/supervisor/host.ts';
 import type { EvaluateJob, PredictJob, RecommendJob } from '../job.ts';
 import { canReadFromDisk, spillBeyond } from './disk.ts';
 import { rowBytes, roomOf, measuredFrom, uselessOptionError } from './room.ts';

@@ -1,7 +1,7 @@
 // Decides where the training rows are stored: in memory if they fit alongside the model, else in a spill file that each
 // pass reads.
 //
-// Models that scan rows in order lease them from the file in blocks (src/data/rows/blocks.ts). Lasso reads columns
+// Models that scan rows in order lease them from the file in blocks (src/engine/dataset/rows/blocks.ts). Lasso reads columns
 // (src/models/linear/shared/column-file.ts), and mf reads blocks of sorted ratings
 // (src/models/factors/mf/array-store.ts).
 //
@@ -9,7 +9,7 @@
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { bytesText, secondsText } from '../../base/format.ts';
 import { limits } from '../../base/limits.ts';
-import type { Dataset, Samples } from '../../data/dataset.ts';
+import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import type { FilePlace, Housing, Sketch } from '../../data/load/housing.ts';
 import {
   canReadFromDisk,

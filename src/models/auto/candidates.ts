@@ -1,14 +1,14 @@
 // The models that auto compares on a table: first one of each kind, then variants.
-import type { Samples } from '../../data/dataset.ts';
-import type { Defined } from '../contract/define.ts';
-import type { ModelOptions, OptionTable } from '../contract/options.ts';
-import { weightOf } from '../contract/weighing.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import type { Defined } from '../core/define.ts';
+import type { ModelOptions, OptionTable } from '../core/options.ts';
+import { weightOf } from '../core/weighing.ts';
 import { elasticNet } from '../linear/lasso/model.ts';
 import { logistic } from '../linear/logistic/model.ts';
 import { mlr } from '../linear/mlr/model.ts';
 import { svm } from '../linear/svm/model.ts';
 import { svr } from '../linear/svm/numbers.ts';
-import { isOfOneScale } from '../moments.ts';
+import { isOfOneScale } from '../core/parallel/moments.ts';
 import { dnn } from '../nets/dnn.ts';
 import { neighbours } from '../neighbours/model.ts';
 import { boosting } from '../trees/boosting/model.ts';

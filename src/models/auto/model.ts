@@ -12,7 +12,7 @@ import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { metricText } from '../../base/format.ts';
 import { secondsOf } from '../../base/seconds.ts';
-import type { Samples } from '../../data/dataset.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
 import {
   crossSplits,
   factsOf,
@@ -20,14 +20,14 @@ import {
   holdBack,
   type RowFacts,
   type Split,
-} from '../../judging/splits.ts';
-import { bestOf, meansOf, meanWorth, worthOf } from '../../judging/worth.ts';
-import { checkBeginning } from '../contract/begin.ts';
-import type { Defined } from '../contract/define.ts';
-import { evaluateModel } from '../contract/evaluate.ts';
-import { labelsFor, taskOf } from '../contract/labels.ts';
-import { metricFor, metricNames } from '../contract/metrics.ts';
-import type { Model, Session, TrainRequest } from '../contract/model.ts';
+} from '../metrics/splits.ts';
+import { bestOf, meansOf, meanWorth, worthOf } from '../metrics/worth.ts';
+import { checkBeginning } from '../core/begin.ts';
+import type { Defined } from '../core/define.ts';
+import { evaluateModel } from '../core/evaluate.ts';
+import { labelsFor, taskOf } from '../core/labels.ts';
+import { metricFor, metricNames } from '../core/metrics.ts';
+import type { Model, Session, TrainRequest } from '../core/model.ts';
 import {
   byData,
   choice,
@@ -36,11 +36,11 @@ import {
   text,
   valuesOf,
   type Metrics,
-} from '../contract/options.ts';
-import { pickSampleRows } from '../row-sample.ts';
-import { weightsOption } from '../contract/weighing.ts';
+} from '../core/options.ts';
+import { pickSampleRows } from '../core/row-sample.ts';
+import { weightsOption } from '../core/weighing.ts';
 import { resampleSamples } from '../resample.ts';
-import { rowFacts, takeSamples } from '../subset.ts';
+import { rowFacts, takeSamples } from '../core/subset.ts';
 import { candidatesFor, nameOf, optionsFor, type Candidate } from './candidates.ts';
 import { inOrder, secondsFor } from './trials.ts';
 

@@ -5,7 +5,7 @@
 //
 // This is the variance between clusters divided by the variance within them, each divided by its degrees of freedom.
 // The search tries a coarse grid first, then every number around the best grid point.
-import type { Tried } from '../contract/options.ts';
+import type { Tried } from '../core/options.ts';
 
 /** Largest number of clusters that is tried. */
 export const clustersMax = 30;

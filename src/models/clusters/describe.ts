@@ -1,5 +1,5 @@
 // Describes clusters for people: their numbers of rows, and their centres in the units of the file.
-import type { Cluster } from '../contract/listings.ts';
+import type { Cluster } from '../core/listings.ts';
 import { fieldsOf, valueText, type ColumnFacts, type Field } from '../explain/fields.ts';
 
 const percent = (share: number) => `${Math.round(100 * share)} %`;

@@ -9,12 +9,12 @@
 // --centers with centres from a file. Neither needs seeds or restarts.
 import { SystemError } from '../../base/errors.ts';
 import { partitionsFor } from '../../base/world.ts';
-import type { Samples } from '../../data/dataset.ts';
-import { checkShape, tensorAt } from '../contract/begin.ts';
-import { defineModel } from '../contract/define.ts';
-import type { Learnt } from '../contract/learnt.ts';
-import type { Session, TrainedModel, TrainRequest } from '../contract/model.ts';
-import { bufferBytes } from '../contract/needs.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { checkShape, tensorAt } from '../core/begin.ts';
+import { defineModel } from '../core/define.ts';
+import type { Learnt } from '../core/learnt.ts';
+import type { Session, TrainedModel, TrainRequest } from '../core/model.ts';
+import { bufferBytes } from '../core/needs.ts';
 import {
   alikeFlag,
   choice,
@@ -24,8 +24,8 @@ import {
   type ValuesOf,
   valuesOf,
   leastFall,
-} from '../contract/options.ts';
-import { partSums } from '../../data/rows/parts.ts';
+} from '../core/options.ts';
+import { partSums } from '../../engine/dataset/rows/parts.ts';
 import {
   bufferOf,
   cellsOf,
@@ -34,16 +34,16 @@ import {
   hasEndedEarly,
   limitsOf,
   run,
-} from '../contract/run.ts';
+} from '../core/run.ts';
 import type { ColumnFacts } from '../explain/fields.ts';
-import { seeing } from '../contract/seen.ts';
-import { isOfOneScale, momentBytes, scalesOf } from '../moments.ts';
-import { columnOf } from '../../data/rows/columns.ts';
+import { seeing } from '../core/seen.ts';
+import { isOfOneScale, momentBytes, scalesOf } from '../core/parallel/moments.ts';
+import { columnOf } from '../../engine/dataset/rows/columns.ts';
 import { chooseClusters, clustersMax } from './choose.ts';
 import { describeClusters } from './describe.ts';
 import { kmeansProgram } from './lloyd.ts';
-import { unauditedLockStep } from '../contract/unused.ts';
-import { weightsInMemory, weightsOption } from '../contract/weighing.ts';
+import { unauditedLockStep } from '../core/unused.ts';
+import { weightsInMemory, weightsOption } from '../core/weighing.ts';
 
 const usualLimits = { passes: 300, tolerance: 1e-5 };
 /** Word counts with at least `wordsMin` columns get `textRestarts` runs by default. */

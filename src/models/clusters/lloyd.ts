@@ -3,15 +3,15 @@
 //   a pass         finds the nearest centre of each row, and sums up the rows of each centre
 //   the schedule   centres ← means. On convergence, the next restart begins with new seeds
 import { resumePrng, type PrngState } from '../../base/prng.ts';
-import type { Samples } from '../../data/dataset.ts';
-import { align } from '../../memory/address.ts';
-import { assignWorkBytes } from '../../memory/products.ts';
-import { walkPasses } from '../../program/passes.ts';
-import type { ScheduleContext, Setup } from '../../program/program.ts';
-import type { StepState } from '../../program/steps.ts';
-import { mapRows, type AllRows, type Call } from '../map-rows.ts';
-import type { Stepping } from '../phases.ts';
-import { call } from '../call.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { align } from '../../engine/memory/address.ts';
+import { assignWorkBytes } from '../core/work-sizes.ts';
+import { walkPasses } from '../../engine/program/passes.ts';
+import type { ScheduleContext, Setup } from '../../engine/program/program.ts';
+import type { StepState } from '../../engine/program/steps.ts';
+import { mapRows, type AllRows, type Call } from '../core/parallel/map-rows.ts';
+import type { Stepping } from '../core/parallel/phases.ts';
+import { call } from '../core/parallel/call.ts';
 import { drawSeeds } from './seeds.ts';
 
 export type LloydOptions = {

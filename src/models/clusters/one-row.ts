@@ -1,5 +1,5 @@
 // Finds the cluster of one row, in the caller's thread: the cluster with the nearest centre.
-import type { Tensors } from '../../data/tensors.ts';
+import type { Tensors } from '../store/tensors.ts';
 
 export function openCentres(
   { features, scale }: Readonly<Record<'features' | 'scale', number>>,

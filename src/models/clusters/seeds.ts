@@ -1,10 +1,10 @@
 // Initial centres: rows are drawn with a probability proportional to their squared distance from earlier ones; then
 // k-means++ selects the centres among them.
 import { drawIndex, type Prng } from '../../base/prng.ts';
-import type { Context } from '../../program/program.ts';
-import type { AllRows, Call } from '../map-rows.ts';
-import type { Stepping } from '../phases.ts';
-import { call } from '../call.ts';
+import type { Context } from '../../engine/program/program.ts';
+import type { AllRows, Call } from '../core/parallel/map-rows.ts';
+import type { Stepping } from '../core/parallel/phases.ts';
+import { call } from '../core/parallel/call.ts';
 
 type Drawing = {
   readonly rows: AllRows<{ count(ctx: never, rows: never): void }>;

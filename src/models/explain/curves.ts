@@ -1,10 +1,10 @@
 // Partial dependence: the mean score of a sample of rows when one column is set to a fixed value and the others are
 // left unchanged (Friedman 2001, section 8.2).
-import type { Samples } from '../../data/dataset.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
-import { predictRows } from '../contract/evaluate.ts';
-import type { Model, Session, TrainedModel } from '../contract/model.ts';
+import { predictRows } from '../core/evaluate.ts';
+import type { Model, Session, TrainedModel } from '../core/model.ts';
 import type { Point, Unit } from './explanation.ts';
 import { valueText, wordTexts, type Field } from './fields.ts';
 import { cellsAt, denseRows, putCells, sampleRows } from './sample.ts';

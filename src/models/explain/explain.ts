@@ -3,12 +3,12 @@
 import { dirname, resolve } from 'node:path';
 import { refuse, SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import type { LabelScaling, Samples } from '../../data/dataset.ts';
-import { wantedIn } from '../../judging/wanted.ts';
-import { makeFolder, writeWhole } from '../../data/written/file.ts';
-import { predictRows } from '../contract/evaluate.ts';
-import type { Session, TrainedModel } from '../contract/model.ts';
-import { takeSamples } from '../subset.ts';
+import type { LabelScaling, Samples } from '../../engine/dataset/dataset.ts';
+import { wantedIn } from '../metrics/wanted.ts';
+import { makeFolder, writeWhole } from '../../base/files/file.ts';
+import { predictRows } from '../core/evaluate.ts';
+import type { Session, TrainedModel } from '../core/model.ts';
+import { takeSamples } from '../core/subset.ts';
 import type {
   ColumnExplained,
   Explainer,
@@ -24,7 +24,7 @@ import { explainPredictions, notExplained } from './predicted.ts';
 import { rowAt, sampleRows } from './sample.ts';
 import { shuffleFields, type Shuffled } from './shuffle.ts';
 import { writeShares } from './shares.ts';
-import { countOffsetDigits } from '../contract/label-offset.ts';
+import { countOffsetDigits } from '../core/label-offset.ts';
 
 type Request = ExplainRequest<Samples>;
 

@@ -1,6 +1,6 @@
 // The types of a model's explanation, shared by the terminal, JSON and the page. `Explainer` is the part that a model
 // computes from its own parameters.
-import type { Cluster, Factor } from '../contract/listings.ts';
+import type { Cluster, Factor } from '../core/listings.ts';
 import type { Field } from './fields.ts';
 
 /** The score for a value of a column. */

@@ -1,7 +1,7 @@
 // Describes the vectors of a factor model (directions, parts or atoms) by the columns with the largest weights.
-import { tensorAt } from '../contract/begin.ts';
-import type { Factor } from '../contract/listings.ts';
-import type { Model, Session, TrainedModel } from '../contract/model.ts';
+import { tensorAt } from '../core/begin.ts';
+import type { Factor } from '../core/listings.ts';
+import type { Model, Session, TrainedModel } from '../core/model.ts';
 import type { ColumnFacts } from './fields.ts';
 import { largestIndices } from '../../base/floats.ts';
 

@@ -1,9 +1,9 @@
 // Explains any model from its predictions alone. A column's importance is how much shuffling it changes the
 // predictions. A row's Shapley values are estimated from random orders of its columns (Štrumbelj and Kononenko 2014).
 import { createPrng } from '../../base/prng.ts';
-import type { Samples } from '../../data/dataset.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
 import { limits } from '../../base/limits.ts';
-import type { TrainedModel } from '../contract/model.ts';
+import type { TrainedModel } from '../core/model.ts';
 import { meanOf, scoresOf, type Asked } from './curves.ts';
 import type { Explainer, Shares, Weighed } from './explanation.ts';
 import { fieldsOf, type ColumnFacts, type Field } from './fields.ts';

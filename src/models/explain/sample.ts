@@ -1,12 +1,12 @@
 // Makes a dense copy of some rows of the data, so that their cells can be changed.
 import { createPrng, type Prng } from '../../base/prng.ts';
-import type { Samples } from '../../data/dataset.ts';
-import type { Arena } from '../../memory/arena.ts';
-import { align } from '../../memory/address.ts';
-import type { Session } from '../contract/model.ts';
-import { openRows, storageCode, unpackBytes } from '../rows.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import { align } from '../../engine/memory/address.ts';
+import type { Session } from '../core/model.ts';
+import { openRows, storageCode, unpackBytes } from '../core/parallel/rows.ts';
 import { placeExactLabels, readExactLabels } from '../../data/exact-labels.ts';
-import { labelledAt } from '../../data/targets.ts';
+import { labelledAt } from '../../engine/dataset/targets.ts';
 
 /** Length of the longest prefix of at most `most` rows that ends at a group boundary, but at least one group. */
 function wholeGroups(groups: Int32Array, most: number): number {

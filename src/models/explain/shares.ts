@@ -2,11 +2,11 @@
 // one for each column of the data file.
 import { dirname, resolve } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
-import type { Samples } from '../../data/dataset.ts';
-import { csvCell } from '../../data/written/csv.ts';
-import { makeFolder, openWhole } from '../../data/written/file.ts';
-import type { Session } from '../contract/model.ts';
-import { openRows, storageCode, unpackBytes } from '../rows.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { csvCell } from '../../base/files/csv.ts';
+import { makeFolder, openWhole } from '../../base/files/file.ts';
+import type { Session } from '../core/model.ts';
+import { openRows, storageCode, unpackBytes } from '../core/parallel/rows.ts';
 import type { Explainer } from './explanation.ts';
 
 /** Rows per write. The event loop runs between writes. */

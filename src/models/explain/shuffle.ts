@@ -3,11 +3,11 @@
 //
 //   classes    the binary log loss of the explained class against all others
 //   numbers    the loss with which the model was trained, else the squared error
-import type { Samples } from '../../data/dataset.ts';
-import { lossOfNumber } from '../../judging/losses.ts';
-import { marginOfMean } from '../../judging/margins.ts';
-import { evaluateModel, hasReport, predictRows, readTrueLabels } from '../contract/evaluate.ts';
-import type { ClassPredictions, NumberPredictions } from '../contract/predictions.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { lossOfNumber } from '../metrics/losses.ts';
+import { marginOfMean } from '../metrics/margins.ts';
+import { evaluateModel, hasReport, predictRows, readTrueLabels } from '../core/evaluate.ts';
+import type { ClassPredictions, NumberPredictions } from '../core/predictions.ts';
 import { meanOf, type Asked } from './curves.ts';
 import type { Field } from './fields.ts';
 import { whileShuffled } from './sample.ts';

@@ -1,6 +1,6 @@
 // The numbers and sentences of an explanation, for terminals and pages.
 import { printable } from '../../base/printable.ts';
-import { countText, percent, short } from '../../judging/words.ts';
+import { countText, percent, short } from '../metrics/words.ts';
 import type { ColumnExplained, Explanation, Unit } from './explanation.ts';
 import { shownAs } from './units.ts';
 

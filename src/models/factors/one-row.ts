@@ -1,6 +1,6 @@
 // Products of one row with some vectors, in the caller's thread: z_t = Σ_j v_tj s_j (x_j − m_j). project.ts does the
 // same for many rows.
-import type { Tensors } from '../../data/tensors.ts';
+import type { Tensors } from '../store/tensors.ts';
 import { whitening, type WhitenFacts } from './pca/whiten.ts';
 
 type Facts = Readonly<Record<'features' | 'scale', number>>;

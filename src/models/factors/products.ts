@@ -8,13 +8,13 @@
 //   });
 //
 // assembly/linalg/products.ts has the formulas. For dense rows, the rows of a call are added up in f32.
-import type { Samples } from '../../data/dataset.ts';
-import { align } from '../../memory/address.ts';
-import { gemmWorkBytes, panelBytes } from '../../memory/products.ts';
-import type { Context } from '../../program/program.ts';
-import { storageCode } from '../rows.ts';
-import type { RowArguments } from '../map-rows.ts';
-import { call } from '../call.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { align } from '../../engine/memory/address.ts';
+import { gemmWorkBytes, panelBytes } from '../core/work-sizes.ts';
+import type { Context } from '../../engine/program/program.ts';
+import { storageCode } from '../core/parallel/rows.ts';
+import type { RowArguments } from '../core/parallel/map-rows.ts';
+import { call } from '../core/parallel/call.ts';
 
 type Tools = Pick<Context<unknown>, 'kernels'>;
 type Data = Pick<Samples, 'storage' | 'columns'>;

@@ -1,10 +1,10 @@
 // Products of rows with some vectors: z_t = Σ_j v_tj s_j (x_j − m_j).
-import type { Samples } from '../../data/dataset.ts';
-import type { Setup } from '../../program/program.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import type { Setup } from '../../engine/program/program.ts';
 import { partitionsFor } from '../../base/world.ts';
-import type { Session } from '../contract/model.ts';
-import { bufferOf, cellsOf, run, runHere } from '../contract/run.ts';
-import { mapRows } from '../map-rows.ts';
+import type { Session } from '../core/model.ts';
+import { bufferOf, cellsOf, run, runHere } from '../core/run.ts';
+import { mapRows } from '../core/parallel/map-rows.ts';
 import { eachBlock, factorBytes, packFactor, productBytes, widthFor } from './products.ts';
 
 type Options = {

@@ -2,10 +2,10 @@
 //
 // This reuses project.ts, with the codes as rows and the vectors transposed. The codes get a last column of ones, which
 // adds m.
-import type { Samples } from '../../data/dataset.ts';
-import type { Session } from '../contract/model.ts';
-import type { CodePredictions } from '../contract/predictions.ts';
-import { runHere } from '../contract/run.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import type { Session } from '../core/model.ts';
+import type { CodePredictions } from '../core/predictions.ts';
+import { runHere } from '../core/run.ts';
 import { project } from './project.ts';
 
 type Sum = {

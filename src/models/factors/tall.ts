@@ -1,8 +1,8 @@
 // Products of tall f64 matrices (d rows, few columns) with small matrices, for use in a schedule. See
 // assembly/linalg/basis.ts and eigen.ts.
-import type { Context } from '../../program/program.ts';
-import { align } from '../../memory/address.ts';
-import { call } from '../call.ts';
+import type { Context } from '../../engine/program/program.ts';
+import { align } from '../../engine/memory/address.ts';
+import { call } from '../core/parallel/call.ts';
 
 /** Address of a matrix, and its row stride in bytes. */
 export type Tall = { readonly at: number; readonly rowBytes: number };

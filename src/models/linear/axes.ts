@@ -1,6 +1,6 @@
-// The axes of the tensors of linear models, for warm starts. contract/keep-weights.ts restores absent columns.
-import { findTensor, type Axes } from '../contract/axes.ts';
-import type { TrainedModel } from '../contract/model.ts';
+// The axes of the tensors of linear models, for warm starts. core/keep-weights.ts restores absent columns.
+import { findTensor, type Axes } from '../core/axes.ts';
+import type { TrainedModel } from '../core/model.ts';
 
 /** A single vector of weights serves for a number, or for exactly two classes. */
 export function linearAxes(from: TrainedModel): Axes {

@@ -1,6 +1,6 @@
 // Scores of one row by a linear model, in the caller's thread: x·w + b for each column of weights.
-import type { Tensors } from '../../data/tensors.ts';
-import { isLogarithmic, type NumberLoss } from '../../judging/losses.ts';
+import type { Tensors } from '../store/tensors.ts';
+import { isLogarithmic, type NumberLoss } from '../metrics/losses.ts';
 
 type Facts = {
   readonly classes: readonly string[];

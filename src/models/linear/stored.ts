@@ -1,5 +1,5 @@
-// Contents of stored linear models: see src/models/contract/stored.ts.
-import type { Stored } from '../contract/stored-rules.ts';
+// Contents of stored linear models: see src/models/store/stored.ts.
+import type { Stored } from '../store/stored-rules.ts';
 
 /** Checks the facts about columns that all models of samples have; returns the number of columns. */
 function columnsOf(stored: Stored): number {

@@ -1,12 +1,12 @@
 // Sparse points, stored as lists of their nonzero entries: assembly/models/near-listed.ts has the layout. A model
 // with such points predicts rows of any storage.
-import type { Samples } from '../../data/dataset.ts';
-import { openVisits, type Visits } from '../../data/rows/blocks.ts';
-import type { Arena } from '../../memory/arena.ts';
-import { defineProgram, type PartitionWork, type PushContext } from '../../program/program.ts';
-import { chunkRows, type Scaling } from '../points.ts';
-import { storageCode, unpackBytes } from '../rows.ts';
-import { call } from '../call.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { openVisits, type Visits } from '../../engine/dataset/rows/blocks.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import { defineProgram, type PartitionWork, type PushContext } from '../../engine/program/program.ts';
+import { chunkRows, type Scaling } from '../core/parallel/points.ts';
+import { storageCode, unpackBytes } from '../core/parallel/rows.ts';
+import { call } from '../core/parallel/call.ts';
 
 /** Addresses of the arrays that store the lists. */
 export type Lists = Readonly<Record<'starts' | 'columns' | 'values', number>>;

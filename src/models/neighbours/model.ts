@@ -10,21 +10,21 @@
 // squared error for numbers. With equal votes this choice counts half a vote for a class without any: one such row
 // would otherwise rule out every small k. The objective is the error of these predictions: the share of wrong classes, or the mean
 // squared error. A warm start appends the new rows to the model's rows.
-import { defineModel } from '../contract/define.ts';
-import type { Learnt } from '../contract/learnt.ts';
-import { judgedClasses } from '../contract/judged.ts';
-import { labelsFor, taskOf } from '../contract/labels.ts';
-import type { Samples } from '../../data/dataset.ts';
-import { placeIntegers } from '../../memory/integer-arrays.ts';
-import type { Arena } from '../../memory/arena.ts';
-import type { Axes, Remapping } from '../contract/axes.ts';
-import type { Session, TrainedModel, TrainRequest } from '../contract/model.ts';
-import { choice, flag, integer, type ValuesOf } from '../contract/options.ts';
-import type { Predictions } from '../contract/predictions.ts';
-import { bufferOf } from '../contract/run.ts';
-import type { Stored } from '../contract/stored-rules.ts';
-import { countWeights, weightsOption } from '../contract/weighing.ts';
-import { upTo } from '../../data/lists.ts';
+import { defineModel } from '../core/define.ts';
+import type { Learnt } from '../core/learnt.ts';
+import { judgedClasses } from '../core/judged.ts';
+import { labelsFor, taskOf } from '../core/labels.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { placeIntegers } from '../../engine/memory/integer-arrays.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import type { Axes, Remapping } from '../core/axes.ts';
+import type { Session, TrainedModel, TrainRequest } from '../core/model.ts';
+import { choice, flag, integer, type ValuesOf } from '../core/options.ts';
+import type { Predictions } from '../core/predictions.ts';
+import { bufferOf } from '../core/run.ts';
+import type { Stored } from '../store/stored-rules.ts';
+import { countWeights, weightsOption } from '../core/weighing.ts';
+import { upTo } from '../../base/lists.ts';
 import { limitResample, resampleRows, takeUnweighted } from '../resample.ts';
 import {
   bestOf,

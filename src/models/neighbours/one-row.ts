@@ -1,6 +1,6 @@
 // Finds the neighbours of one row in the caller's thread; assembly/models/neighbours.ts does the same for many rows.
 // Every operation is rounded to f32, as in the kernel: distances that tie in f32 might not tie in f64.
-import type { Tensors } from '../../data/tensors.ts';
+import type { Tensors } from '../store/tensors.ts';
 import type { NeighboursFacts } from './search.ts';
 import { sharedVotes } from './votes.ts';
 

@@ -1,20 +1,20 @@
-// Searches the nearest points (../points.ts) of rows. Every host does this for all of its rows.
-import type { Samples } from '../../data/dataset.ts';
-import { openVisits } from '../../data/rows/blocks.ts';
-import { nearWorkBytes } from '../../memory/products.ts';
+// Searches the nearest points (../core/parallel/points.ts) of rows. Every host does this for all of its rows.
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { openVisits } from '../../engine/dataset/rows/blocks.ts';
+import { nearWorkBytes } from '../core/work-sizes.ts';
 import {
   defineProgram,
   type Context,
   type PartitionWork,
   type PushContext,
-} from '../../program/program.ts';
-import { judgedBuffers, judgeRows } from '../contract/judged.ts';
-import { sumsBytes } from '../contract/run.ts';
-import { linkCode } from '../contract/link-functions.ts';
-import { unpackBytes } from '../rows.ts';
-import { chunkRows, scaleRows, visitChunks, type Scaling } from '../points.ts';
+} from '../../engine/program/program.ts';
+import { judgedBuffers, judgeRows } from '../core/judged.ts';
+import { sumsBytes } from '../core/run.ts';
+import { linkCode } from '../core/link-functions.ts';
+import { unpackBytes } from '../core/parallel/rows.ts';
+import { chunkRows, scaleRows, visitChunks, type Scaling } from '../core/parallel/points.ts';
 import { openTurned, turnRows, type Lists } from './listed.ts';
-import { call } from '../call.ts';
+import { call } from '../core/parallel/call.ts';
 import { sharedVotes, type Votes } from './votes.ts';
 
 /** Points of one kernel call: about a millisecond. */

@@ -1,6 +1,6 @@
 // The axes of a network's tensors, for warm starts: columns index the first layer, and classes the last.
-import type { Axes, TensorAxes } from '../contract/axes.ts';
-import type { TrainedModel } from '../contract/model.ts';
+import type { Axes, TensorAxes } from '../core/axes.ts';
+import type { TrainedModel } from '../core/model.ts';
 import { netIn, numbersOf, type NetFacts } from './stored.ts';
 
 export function netAxes(from: TrainedModel): Axes {

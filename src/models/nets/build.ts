@@ -4,7 +4,7 @@
 //   residual     ┌── conv 1 × 1, where sizes differ ──┐
 //             ───┴── conv ── φ ── conv ───────────────+── φ ──▶
 import { SystemError } from '../../base/errors.ts';
-import type { ImageShape } from '../../data/dataset.ts';
+import type { ImageShape } from '../../engine/dataset/dataset.ts';
 import type { Item } from './description.ts';
 import { padded, type Layer, type Net } from './network.ts';
 import { around, inside, type Window } from './windows.ts';

@@ -1,8 +1,8 @@
 // The work of a crew member in each clock of a pass (see program.ts), except the weight updates, which are in step.ts.
 import { rangeOf } from '../../base/ranges.ts';
-import type { Samples } from '../../data/dataset.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
 import { pushPrng } from '../../base/push-prng.ts';
-import { openRows, weightsAt } from '../rows.ts';
+import { openRows, weightsAt } from '../core/parallel/rows.ts';
 import { partitionsHere, weightsOf } from './crew.ts';
 import { give } from './exchange.ts';
 import { holdOut } from './hold-out.ts';

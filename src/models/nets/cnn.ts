@@ -5,12 +5,12 @@
 //
 // options.ts has the objective, description.ts and build.ts have the layers, learn.ts has the training.
 import { netAxes } from './axes.ts';
-import type { ImageShape, Samples } from '../../data/dataset.ts';
-import { defineModel } from '../contract/define.ts';
-import type { Learnt } from '../contract/learnt.ts';
-import { labelsFor, taskOf } from '../contract/labels.ts';
-import type { Session, TrainRequest } from '../contract/model.ts';
-import type { ValuesOf } from '../contract/options.ts';
+import type { ImageShape, Samples } from '../../engine/dataset/dataset.ts';
+import { defineModel } from '../core/define.ts';
+import type { Learnt } from '../core/learnt.ts';
+import { labelsFor, taskOf } from '../core/labels.ts';
+import type { Session, TrainRequest } from '../core/model.ts';
+import type { ValuesOf } from '../core/options.ts';
 import { hasSeveralCrews } from './crew.ts';
 import { itemsOf } from './description.ts';
 import { lineOf } from './given-layers.ts';

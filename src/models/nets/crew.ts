@@ -4,10 +4,10 @@
 //   a single partition         with --partitions: computes its own gradients; the steps of all partitions are added
 import { rangeOf, type Range } from '../../base/ranges.ts';
 import { workersForShortSteps } from '../../base/threads.ts';
-import type { Samples } from '../../data/dataset.ts';
-import type { Setup } from '../../program/program.ts';
-import type { Execution, Session } from '../contract/model.ts';
-import { partitionRows, rowsHere } from '../rows.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import type { Setup } from '../../engine/program/program.ts';
+import type { Execution, Session } from '../core/model.ts';
+import { partitionRows, rowsHere } from '../core/parallel/rows.ts';
 import { packedRows } from './weights.ts';
 
 export type Crew = {

@@ -3,11 +3,11 @@
 // options.ts has the objective, learn.ts the training.
 import { netAxes } from './axes.ts';
 import { SystemError } from '../../base/errors.ts';
-import type { Samples } from '../../data/dataset.ts';
-import { defineModel } from '../contract/define.ts';
-import { labelsFor, taskOf } from '../contract/labels.ts';
-import type { TrainRequest } from '../contract/model.ts';
-import type { ValuesOf } from '../contract/options.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { defineModel } from '../core/define.ts';
+import { labelsFor, taskOf } from '../core/labels.ts';
+import type { TrainRequest } from '../core/model.ts';
+import type { ValuesOf } from '../core/options.ts';
 import { hasSeveralCrews } from './crew.ts';
 import { itemsOf, type Item } from './description.ts';
 import { lineOf } from './given-layers.ts';

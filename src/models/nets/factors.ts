@@ -13,8 +13,8 @@
 // exchange.ts writes and reads the slots. `moments` has the moments of normalized layers for each group of rows.
 // Every thread that writes a part writes the number of the step to head and tail: a step is read only when all these
 // numbers are there. Tables add changes to the words of a slot as integers, since f32 additions would round.
-import { panelBytes } from '../../memory/products.ts';
-import type { Setup, TableSpec } from '../../program/program.ts';
+import { panelBytes } from '../core/work-sizes.ts';
+import type { Setup, TableSpec } from '../../engine/program/program.ts';
 import { sampleBytes, tableRows, type Net } from './network.ts';
 import { slotsOf, type OptimizerOptions } from './optimizer.ts';
 import type { Taking } from './pass.ts';

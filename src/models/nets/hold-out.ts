@@ -1,8 +1,8 @@
 // Separates a crew's held-out rows from its training rows. A row's position in the file decides, so the same rows are
 // held out with and without a shuffle, and when a checkpoint resumes on another number of hosts.
-import type { Samples } from '../../data/dataset.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
 import { createRowPermutation } from '../../data/shuffle/permutation.ts';
-import { heldLimit, isHeldOut } from '../contract/held-out.ts';
+import { heldLimit, isHeldOut } from '../core/held-out.ts';
 import type { Working } from './state.ts';
 
 /**

@@ -4,8 +4,8 @@
 //   back        G ← Wᵀ D, or G + Wᵀ D                conv         the window of each pixel, by the same product
 //   gradient    some rows of Σ x Dᵀ over a batch     max, mean    the window of each pixel, without weights
 //                                                    own          a user's kernel for each pixel
-import type { Kernels } from '../../memory/signatures.ts';
-import type { Context } from '../../program/program.ts';
+import type { Kernels } from '../../engine/memory/signatures.ts';
+import type { Context } from '../../engine/program/program.ts';
 import type { Layer } from './network.ts';
 import { eachGroup, type Part } from './rooms.ts';
 

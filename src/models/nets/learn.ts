@@ -7,22 +7,22 @@
 // (program.ts) has no certificate of convergence; held-out rows decide which pass was the best. A warm start
 // continues with the model's weights and scales, and never returns a worse model.
 import { refuse, SystemError } from '../../base/errors.ts';
-import type { Samples } from '../../data/dataset.ts';
-import { withTarget } from '../../data/targets.ts';
-import { meansOf } from '../../judging/worth.ts';
-import { windowBytes } from '../../data/rows/windows.ts';
-import type { RunResult } from '../../supervisor/host.ts';
-import { checkShape, tensorAt } from '../contract/begin.ts';
-import { joinValidation, stopMetric, type HeldOut } from '../contract/held-out.ts';
-import type { Learnt } from '../contract/learnt.ts';
-import { requireClasses } from '../contract/labels.ts';
-import { beginningWith } from '../contract/first-rows.ts';
-import type { Session, TrainedModel, TrainRequest } from '../contract/model.ts';
-import { bufferBytes, type Sketched } from '../contract/needs.ts';
-import type { Metrics } from '../contract/options.ts';
-import { holding } from '../contract/targets.ts';
-import { bufferOf, lockStep, run } from '../contract/run.ts';
-import { momentBytes } from '../moments.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { withTarget } from '../../engine/dataset/targets.ts';
+import { meansOf } from '../metrics/worth.ts';
+import { windowBytes } from '../../engine/dataset/rows/windows.ts';
+import type { RunResult } from '../../engine/supervisor/host.ts';
+import { checkShape, tensorAt } from '../core/begin.ts';
+import { joinValidation, stopMetric, type HeldOut } from '../core/held-out.ts';
+import type { Learnt } from '../core/learnt.ts';
+import { requireClasses } from '../core/labels.ts';
+import { beginningWith } from '../store/first-rows.ts';
+import type { Session, TrainedModel, TrainRequest } from '../core/model.ts';
+import { bufferBytes, type Sketched } from '../core/needs.ts';
+import type { Metrics } from '../core/options.ts';
+import { holding } from '../core/targets.ts';
+import { bufferOf, lockStep, run } from '../core/run.ts';
+import { momentBytes } from '../core/parallel/moments.ts';
 import { membersHere } from './crew.ts';
 import { tableBytes } from './network.ts';
 import type { Motion } from './motion.ts';

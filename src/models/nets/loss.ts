@@ -1,5 +1,5 @@
 // Loss of a network for the rows of a part, from its outputs.
-import type { Kernels } from '../../memory/signatures.ts';
+import type { Kernels } from '../../engine/memory/signatures.ts';
 import { padded, type Net } from './network.ts';
 import { placeIn, type Part } from './rooms.ts';
 

@@ -1,6 +1,6 @@
 // Data augmentation: random shifts and flips of training images, new in each pass.
-import type { ImageShape } from '../../data/dataset.ts';
-import type { Kernels } from '../../memory/signatures.ts';
+import type { ImageShape } from '../../engine/dataset/dataset.ts';
+import type { Kernels } from '../../engine/memory/signatures.ts';
 import { padded, type Net } from './network.ts';
 import { placeIn, type Part } from './rooms.ts';
 

@@ -7,7 +7,7 @@
 //                                                inputs                 b, or β of a normalized one
 //                                                inputs + 1 … + 3       γ, and the running mean and variance
 import type { Window } from './windows.ts';
-import { align } from '../../memory/address.ts';
+import { align } from '../../engine/memory/address.ts';
 
 export const activations = { none: 0, relu: 1, tanh: 2, sigmoid: 3, gelu: 4 } as const;
 export type Activation = keyof typeof activations;

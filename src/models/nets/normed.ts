@@ -1,6 +1,6 @@
 // Updates the parameters of batch normalization: shifts, gains and running moments. They are computed from the moments
 // of each group of the batch (rooms.ts).
-import type { Kernels } from '../../memory/signatures.ts';
+import type { Kernels } from '../../engine/memory/signatures.ts';
 
 /** Moments and gradients of the groups: 4 rows for each group. */
 export type Groups = {

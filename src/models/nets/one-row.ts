@@ -1,7 +1,7 @@
 // Evaluates a network for one row in the caller's thread; src/models/nets/pass.ts does the same for many rows.
 import { lastItem } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
-import type { Tensors } from '../../data/tensors.ts';
+import type { Tensors } from '../store/tensors.ts';
 import type { Activation, Layer } from './network.ts';
 import { codeLayer, netIn, numbersOf, type NetFacts } from './stored.ts';
 

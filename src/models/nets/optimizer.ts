@@ -1,9 +1,9 @@
 // Optimizers, which turn gradients into steps. Their state, such as momentum, belongs to the crew that computes the
-// gradient. AdaRevision instead scales steps in the thread that owns a row of the table (src/tables/reduce.ts).
+// gradient. AdaRevision instead scales steps in the thread that owns a row of the table (src/engine/parameter-server/reduce.ts).
 //
 //   rate of step t of T:   rises as η · t / w in the first w steps, then falls from η to 0 by the schedule, or stays at η
-import type { Kernels } from '../../memory/signatures.ts';
-import type { TableSpec } from '../../program/program.ts';
+import type { Kernels } from '../../engine/memory/signatures.ts';
+import type { TableSpec } from '../../engine/program/program.ts';
 import type { Turns } from './turns.ts';
 
 export const optimizers = ['adam', 'momentum', 'adarevision'] as const;

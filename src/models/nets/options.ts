@@ -1,13 +1,13 @@
 // The options of networks, and their defaults that depend on the data.
 import { SystemError } from '../../base/errors.ts';
-import type { ImageShape, Samples } from '../../data/dataset.ts';
-import { choice, flag, integer, number, text, type ValuesOf } from '../contract/options.ts';
+import type { ImageShape, Samples } from '../../engine/dataset/dataset.ts';
+import { choice, flag, integer, number, text, type ValuesOf } from '../core/options.ts';
 import { losses } from './loss.ts';
 import { optimizers, schedules } from './optimizer.ts';
-import type { TrainRequest } from '../contract/model.ts';
-import { stopByOption, validationOption } from '../contract/held-out.ts';
-import { classWeightOption, weightsInMemory, weightsOption } from '../contract/weighing.ts';
-import type { Unused } from '../contract/unused.ts';
+import type { TrainRequest } from '../core/model.ts';
+import { stopByOption, validationOption } from '../core/held-out.ts';
+import { classWeightOption, weightsInMemory, weightsOption } from '../core/weighing.ts';
+import type { Unused } from '../core/unused.ts';
 
 export const formula =
   '(1/n) Σ_i loss(f(x_i), y_i) + λ/2 Σ_l ‖W_l‖²\n' +

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { inModel } from '../../supervisor/user-kernels.ts';
+import { inModel } from '../../engine/supervisor/user-kernels.ts';
 import type { Net } from './network.ts';
 import type { NetFacts } from './stored.ts';
 

@@ -1,6 +1,6 @@
 // A table with the evaluation loss of each pass; all crews add to it. Losses are fixed-point integers (1 = 2²⁰ units),
 // so sums are the same in any order. Each pass has a table row: { units div 2²⁰, units mod 2²⁰, evaluated rows }.
-import type { TableSpec } from '../../program/program.ts';
+import type { TableSpec } from '../../engine/program/program.ts';
 
 export const lossTable = 'scores';
 const unit = 2 ** 20;

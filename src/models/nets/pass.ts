@@ -4,9 +4,9 @@
 //   z ← sums     normalized over the rows of a group     + a of another layer     a ← φ(z + b), with dropout
 //
 // In the backward pass, z is overwritten with the gradients with respect to z.
-import type { Arena } from '../../memory/arena.ts';
-import { gemmWorkBytes } from '../../memory/products.ts';
-import type { Kernels } from '../../memory/signatures.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import { gemmWorkBytes } from '../core/work-sizes.ts';
+import type { Kernels } from '../../engine/memory/signatures.ts';
 import { kinds, type UserKernels, type Work } from './kinds.ts';
 import { activations, sampleBytes, type Net } from './network.ts';
 import { eachGroup, momentsAt, placeIn, type Part } from './rooms.ts';

@@ -3,22 +3,22 @@
 //
 //   sums: the four sums of assembly/trees/judge.ts, then Σ loss and the number of rows
 import { together } from '../../base/together.ts';
-import type { Samples } from '../../data/dataset.ts';
-import { openVisits } from '../../data/rows/blocks.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { openVisits } from '../../engine/dataset/rows/blocks.ts';
 import {
   defineProgram,
   type Context,
   type PartitionWork,
   type PushContext,
-} from '../../program/program.ts';
-import { tensorAt } from '../contract/begin.ts';
-import { judgedBuffers, judgedClasses, judgedMetrics, judgeRows } from '../contract/judged.ts';
-import type { Session, TrainedModel } from '../contract/model.ts';
-import type { Metrics } from '../contract/options.ts';
-import type { CodePredictions, Predictions } from '../contract/predictions.ts';
-import { bufferOf, runHere, sumsBytes, totalsOf } from '../contract/run.ts';
-import { partitionRows, storageCode, unpackBytes, weightsAt } from '../rows.ts';
-import { linkCode } from '../contract/link-functions.ts';
+} from '../../engine/program/program.ts';
+import { tensorAt } from '../core/begin.ts';
+import { judgedBuffers, judgedClasses, judgedMetrics, judgeRows } from '../core/judged.ts';
+import type { Session, TrainedModel } from '../core/model.ts';
+import type { Metrics } from '../core/options.ts';
+import type { CodePredictions, Predictions } from '../core/predictions.ts';
+import { bufferOf, runHere, sumsBytes, totalsOf } from '../core/run.ts';
+import { partitionRows, storageCode, unpackBytes, weightsAt } from '../core/parallel/rows.ts';
+import { linkCode } from '../core/link-functions.ts';
 import { lossOf, type Loss } from './loss.ts';
 import { padded, type Net } from './network.ts';
 import { forward, openTools, takingFrom } from './pass.ts';

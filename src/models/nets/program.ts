@@ -12,9 +12,9 @@
 // A gradient has the same bits for any number of threads: each of its sums goes over the batch in the order of the
 // rows. Threads of a host go from clock to clock together; staleness is only between hosts, or with --partitions
 // between partitions.
-import { defineProgram, type PartitionWork, type TableSpec } from '../../program/program.ts';
-import type { Samples } from '../../data/dataset.ts';
-import { turnOf } from '../../data/rows/windows.ts';
+import { defineProgram, type PartitionWork, type TableSpec } from '../../engine/program/program.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { turnOf } from '../../engine/dataset/rows/windows.ts';
 import { begin, differentiate, judge } from './clocks.ts';
 import { take } from './exchange.ts';
 import { factorTables, peerBytes, tableOfFactors } from './factors.ts';

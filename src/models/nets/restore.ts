@@ -1,10 +1,10 @@
 // Decodes rows from their codes by running an autoencoder's decoder as a separate network. The decoder outputs
 // scaled columns, so its last layer is changed to return them in the units of the data.
 import { SystemError } from '../../base/errors.ts';
-import type { Samples } from '../../data/dataset.ts';
-import { tensorAt } from '../contract/begin.ts';
-import type { Session, Tensor, TrainedModel } from '../contract/model.ts';
-import type { CodePredictions } from '../contract/predictions.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { tensorAt } from '../core/begin.ts';
+import type { Session, Tensor, TrainedModel } from '../core/model.ts';
+import type { CodePredictions } from '../core/predictions.ts';
 import { outputsOf } from './predict.ts';
 import { codeLayer, type NetFacts } from './stored.ts';
 

@@ -1,6 +1,6 @@
 // Memory layout of the activations ("rooms") of the rows that pass through a network.
 import { padded, sampleBytes, type Layer, type Net } from './network.ts';
-import { align } from '../../memory/address.ts';
+import { align } from '../../engine/memory/address.ts';
 
 export type Rooms = ReturnType<typeof roomsFor>;
 

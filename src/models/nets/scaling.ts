@@ -7,10 +7,10 @@
 //   pixels               the same m and s for all columns: in tables their mean and standard deviation; otherwise
 //                        m = 0 and 1/s the root mean square
 import { together } from '../../base/together.ts';
-import type { Samples } from '../../data/dataset.ts';
-import type { Session } from '../contract/model.ts';
-import { momentsOf } from '../moments.ts';
-import { arePixels } from './pixels.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import type { Session } from '../core/model.ts';
+import { momentsOf } from '../core/parallel/moments.ts';
+import { arePixels } from '../core/pixels.ts';
 import { estimateDeviation } from '../../data/label-scaling.ts';
 
 /** Smallest standard deviation as a share of the mean: below it, a column is constant in the precision of f32. */

@@ -1,9 +1,9 @@
 // Decides whether hosts exchange gradients as factors (factors.ts), and counts the bytes that this saves.
 import { bytesText } from '../../base/format.ts';
 import { together } from '../../base/together.ts';
-import type { Samples } from '../../data/dataset.ts';
-import type { Session, TrainRequest } from '../contract/model.ts';
-import { rowsHere } from '../rows.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import type { Session, TrainRequest } from '../core/model.ts';
+import { rowsHere } from '../core/parallel/rows.ts';
 import { chooseFactors, savedBytes, type Factors } from './factors.ts';
 import { countBatchRows, type NetOptions } from './state.ts';
 

@@ -1,12 +1,12 @@
 // Networks with several targets: the last layer has the outputs for all targets side by side, and their losses are
 // added. The saved model has one network per target; they share all layers but the last.
-import type { Samples, Target } from '../../data/dataset.ts';
-import { labelledAt, withTarget } from '../../data/targets.ts';
-import type { Arena } from '../../memory/arena.ts';
-import { classFacts } from '../contract/define.ts';
-import type { Session, Tensor, TrainedModel } from '../contract/model.ts';
-import type { OneOf } from '../contract/targets.ts';
-import { rowsHere } from '../rows.ts';
+import type { Samples, Target } from '../../engine/dataset/dataset.ts';
+import { labelledAt, withTarget } from '../../engine/dataset/targets.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import { classFacts } from '../core/define.ts';
+import type { Session, Tensor, TrainedModel } from '../core/model.ts';
+import type { OneOf } from '../core/targets.ts';
+import { rowsHere } from '../core/parallel/rows.ts';
 import { targetsOf } from './scaling.ts';
 import { netIn, numbersOf, type NetFacts } from './stored.ts';
 import type { SeveralTargets } from './loss.ts';

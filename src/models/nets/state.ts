@@ -1,8 +1,8 @@
 // State that the clocks of a training share: options, private memory of a thread, and addresses in its host's memory.
 import { SystemError } from '../../base/errors.ts';
 import { createPrng } from '../../base/prng.ts';
-import type { Dataset, Samples } from '../../data/dataset.ts';
-import { openRowReader } from '../../data/rows/blocks.ts';
+import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
+import { openRowReader } from '../../engine/dataset/rows/blocks.ts';
 import {
   openTaking,
   openWindows,
@@ -11,11 +11,11 @@ import {
   windowsOf,
   type TakeRows,
   type Windows,
-} from '../../data/rows/windows.ts';
-import { panelBytes } from '../../memory/products.ts';
-import type { Context, PushContext, Setup } from '../../program/program.ts';
-import type { HeldOut } from '../contract/held-out.ts';
-import { rowsHere, storageCode, unpackBytes } from '../rows.ts';
+} from '../../engine/dataset/rows/windows.ts';
+import { panelBytes } from '../core/work-sizes.ts';
+import type { Context, PushContext, Setup } from '../../engine/program/program.ts';
+import type { HeldOut } from '../core/held-out.ts';
+import { rowsHere, storageCode, unpackBytes } from '../core/parallel/rows.ts';
 import { crewOf, weightsOf } from './crew.ts';
 import { openTaken, peerBytes, type Factors } from './factors.ts';
 import type { Loss } from './loss.ts';

@@ -1,8 +1,8 @@
 // --stop-by: a metric, instead of the loss, decides which pass was the best. Members of a crew write the outputs of the
 // evaluated rows to a buffer; in another clock the first member computes the metric and records 1 − metric as the
 // loss of the pass.
-import type { Samples } from '../../data/dataset.ts';
-import { labelsAt, worthAt } from '../contract/held-out.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { labelsAt, worthAt } from '../core/held-out.ts';
 import { lossRow, lossTable, unitsOf } from './pass-loss.ts';
 import { costsAt, judgedRange, type Working, outputBytes } from './state.ts';
 

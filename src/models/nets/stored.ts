@@ -2,8 +2,8 @@
 // Batch normalization is folded into the weights; its moments are saved for trainings that continue from the model.
 //
 //   means, scales [features]     weights1 [inputs, units], bias1 [units], moments1 [2, units]     weights2, …
-import type { ImageShape } from '../../data/dataset.ts';
-import type { Stored } from '../contract/stored-rules.ts';
+import type { ImageShape } from '../../engine/dataset/dataset.ts';
+import type { Stored } from '../store/stored-rules.ts';
 import { netOf } from './build.ts';
 import { itemsOf } from './description.ts';
 import type { Loss } from './loss.ts';

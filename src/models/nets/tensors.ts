@@ -4,10 +4,10 @@
 //
 // The moments of W' x are saved too, so a warm start can rebuild a normalized layer with the same outputs.
 import { SystemError } from '../../base/errors.ts';
-import type { JobHost } from '../../supervisor/host.ts';
-import { tensorAt } from '../contract/begin.ts';
-import type { FirstRows } from '../contract/first-rows.ts';
-import type { Tensor, TrainedModel } from '../contract/model.ts';
+import type { JobHost } from '../../engine/supervisor/host.ts';
+import { tensorAt } from '../core/begin.ts';
+import type { FirstRows } from '../store/first-rows.ts';
+import type { Tensor, TrainedModel } from '../core/model.ts';
 import { tableRows, type Net } from './network.ts';
 import { tableOf } from './state.ts';
 import { netIn, numbersOf, type NetFacts } from './stored.ts';

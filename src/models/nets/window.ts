@@ -1,9 +1,9 @@
 // Rows in a file: the clocks that read a window of rows into memory, and the evaluation of held-out rows.
 import { createPrng } from '../../base/prng.ts';
 import { rangeOf, type Range } from '../../base/ranges.ts';
-import type { Samples } from '../../data/dataset.ts';
-import { countOf, cutRanges } from '../../data/rows/windows.ts';
-import { weightsAt } from '../rows.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { countOf, cutRanges } from '../../engine/dataset/rows/windows.ts';
+import { weightsAt } from '../core/parallel/rows.ts';
 import { costsAt, judgedRows, windowsAt, type Batch, type Working } from './state.ts';
 
 /** Seed for the order of a crew's rows in a pass, the same on every thread and host. */

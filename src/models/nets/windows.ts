@@ -2,9 +2,9 @@
 //
 //   ┌─────────┐      stride      a window of 3 × 3 that moves by 1; beyond the border it sees zeros (`around`),
 //   │ ▢▢▢▢▢   │  ▢▢▢ ────▶ ▢▢▢   or it stays inside (`inside`), and the output has fewer pixels
-import type { ImageShape } from '../../data/dataset.ts';
-import { align } from '../../memory/address.ts';
-import { gemmWorkBytes, panelBytes } from '../../memory/products.ts';
+import type { ImageShape } from '../../engine/dataset/dataset.ts';
+import { align } from '../../engine/memory/address.ts';
+import { gemmWorkBytes, panelBytes } from '../core/work-sizes.ts';
 
 export type Window = {
   /** The input image, and the bytes from one pixel to the next. */

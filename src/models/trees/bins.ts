@@ -8,20 +8,20 @@
 // The raw rows may be spilled to a file: trees need only the bins and labels, which stay in memory. Rows that are
 // mostly zeros are stored as lists of their nonzero entries: assembly/trees/sparse.ts.
 import type { Range } from '../../base/ranges.ts';
-import type { SampleBlock, Samples } from '../../data/dataset.ts';
-import { openRowReader, visitRows, type RowReader } from '../../data/rows/blocks.ts';
-import { defineProgram, type PushContext, type Setup } from '../../program/program.ts';
-import { stepwise } from '../../program/steps.ts';
-import { ranges } from '../../schedule/rotation.ts';
-import type { Session } from '../contract/model.ts';
-import { bufferBytes, type Sketched } from '../contract/needs.ts';
-import { bufferOf, runHere } from '../contract/run.ts';
-import { onEveryPartition } from '../phases.ts';
-import { openRowsAt } from '../../data/rows/directory.ts';
-import type { Arena } from '../../memory/arena.ts';
+import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
+import { openRowReader, visitRows, type RowReader } from '../../engine/dataset/rows/blocks.ts';
+import { defineProgram, type PushContext, type Setup } from '../../engine/program/program.ts';
+import { stepwise } from '../../engine/program/steps.ts';
+import { ranges } from '../../engine/scheduler/rotation.ts';
+import type { Session } from '../core/model.ts';
+import { bufferBytes, type Sketched } from '../core/needs.ts';
+import { bufferOf, runHere } from '../core/run.ts';
+import { onEveryPartition } from '../core/parallel/phases.ts';
+import { openRowsAt } from '../../engine/dataset/rows/directory.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
 import { countRepeatedRows, getResamplingWeights, resampleRows } from '../resample.ts';
-import { call } from '../call.ts';
-import { partitionRows, storageCode } from '../rows.ts';
+import { call } from '../core/parallel/call.ts';
+import { partitionRows, storageCode } from '../core/parallel/rows.ts';
 
 /** `count` row indices (i32) at `at`, evenly spaced among `rows` rows, in which each is repeated by its weight. */
 type Resampled = Readonly<Record<'at' | 'count' | 'rows', number>>;

@@ -1,10 +1,10 @@
 // Groups of rows for ranking, such as the results of one query. A group's rows are contiguous and belong to one worker.
 import { SystemError } from '../../base/errors.ts';
 import type { Range } from '../../base/ranges.ts';
-import type { Samples } from '../../data/dataset.ts';
-import type { Arena } from '../../memory/arena.ts';
-import { partitionRows } from '../rows.ts';
-import { takeSamples } from '../subset.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import { partitionRows } from '../core/parallel/rows.ts';
+import { takeSamples } from '../core/subset.ts';
 
 export type Groups = {
   /** Address of an i32 array: the first row of each group, followed by the total number of rows. */

@@ -1,5 +1,5 @@
 // Evaluates trees for one row in the caller's thread; assembly/trees/walk.ts does the same for many rows.
-import type { Tensors } from '../../data/tensors.ts';
+import type { Tensors } from '../store/tensors.ts';
 import { around, endFacts, endsOf, sampleFacts, sampleNodes, sides, tensorOf } from './interval.ts';
 import { nodeFlags, type TreesFacts } from './stored.ts';
 

@@ -1,14 +1,14 @@
 // Predictions of trees: classes, or numbers with intervals around them (interval.ts), and their evaluation.
-import type { Samples } from '../../data/dataset.ts';
-import { partsOf } from '../../data/rows/parts.ts';
-import type { Arena } from '../../memory/arena.ts';
-import { tensorAt } from '../contract/begin.ts';
-import { judgedClasses, judgedMetrics } from '../contract/judged.ts';
-import type { Session, TrainedModel } from '../contract/model.ts';
-import type { Metrics } from '../contract/options.ts';
-import type { Ends, Predictions } from '../contract/predictions.ts';
-import { exposuresOf, placed } from '../contract/row-columns.ts';
-import { bufferOf, totalsOf } from '../contract/run.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { partsOf } from '../../engine/dataset/rows/parts.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import { tensorAt } from '../core/begin.ts';
+import { judgedClasses, judgedMetrics } from '../core/judged.ts';
+import type { Session, TrainedModel } from '../core/model.ts';
+import type { Metrics } from '../core/options.ts';
+import type { Ends, Predictions } from '../core/predictions.ts';
+import { exposuresOf, placed } from '../core/row-columns.ts';
+import { bufferOf, totalsOf } from '../core/run.ts';
 import { openGroups } from './groups.ts';
 import { around, endFacts, endsOf, sampleFacts, sampleNodes, type Side } from './interval.ts';
 import { numbersAt, rankCell, scoreRows } from './score.ts';

@@ -1,10 +1,10 @@
 // Adapts saved trees to the extended columns of a warm start. Splits follow their columns, and a new category goes
 // where unknown categories went: with the missing values.
-import type { Schema } from '../../data/table/schema.ts';
-import { placeIntegers } from '../../memory/integer-arrays.ts';
-import type { Arena } from '../../memory/arena.ts';
-import { findTensor, type Remapping } from '../contract/axes.ts';
-import type { Tensor, TrainedModel } from '../contract/model.ts';
+import type { Schema } from '../../engine/dataset/schema.ts';
+import { placeIntegers } from '../../engine/memory/integer-arrays.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import { findTensor, type Remapping } from '../core/axes.ts';
+import type { Tensor, TrainedModel } from '../core/model.ts';
 import { openNodes } from './one-row.ts';
 import { nodeFlags } from './stored.ts';
 

@@ -1,24 +1,24 @@
 // Scores rows with trees: sums the leaves that each row reaches, and turns the sums into predictions. Every
 // host scores its own rows.
-import type { Samples } from '../../data/dataset.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
 import {
   directoryBytes,
   openRowReader,
   visitRows,
   type RowReader,
-} from '../../data/rows/blocks.ts';
-import { defineProgram, type PartitionWork } from '../../program/program.ts';
-import type { RunResult } from '../../supervisor/host.ts';
-import { tensorAt } from '../contract/begin.ts';
-import { judgedBuffers, judgeRows } from '../contract/judged.ts';
-import type { Session, TrainedModel } from '../contract/model.ts';
-import { placed } from '../contract/row-columns.ts';
-import { bufferOf, runHere, sumsBytes } from '../contract/run.ts';
-import { storageCode } from '../rows.ts';
+} from '../../engine/dataset/rows/blocks.ts';
+import { defineProgram, type PartitionWork } from '../../engine/program/program.ts';
+import type { RunResult } from '../../engine/supervisor/host.ts';
+import { tensorAt } from '../core/begin.ts';
+import { judgedBuffers, judgeRows } from '../core/judged.ts';
+import type { Session, TrainedModel } from '../core/model.ts';
+import { placed } from '../core/row-columns.ts';
+import { bufferOf, runHere, sumsBytes } from '../core/run.ts';
+import { storageCode } from '../core/parallel/rows.ts';
 import { partitionGroups, rankBytes, rowsOfPartition, type Groups } from './groups.ts';
-import { call } from '../call.ts';
+import { call } from '../core/parallel/call.ts';
 import { type TreesFacts } from './stored.ts';
-import { linkCode } from '../contract/link-functions.ts';
+import { linkCode } from '../core/link-functions.ts';
 
 type ScoreOptions = Pick<TreesFacts, 'link' | 'offset' | 'trees' | 'outputs'> & {
   /** Addresses of the tensors. */

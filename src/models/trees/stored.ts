@@ -2,11 +2,11 @@
 //
 //   nodes   I32 [N, 4]    column, value, child, flags            notes   F32 [N, 2]    gain, weight of the rows
 //   starts  I32 [T + 1, 2]   first node and first word of each tree      words   I32 [M]    sets and mixtures
-import { linkCode } from '../contract/link-functions.ts';
+import { linkCode } from '../core/link-functions.ts';
 import { sides, tensorOf, type Interval } from './interval.ts';
-import type { NumberLoss } from '../../judging/losses.ts';
-import type { Tensor } from '../contract/model.ts';
-import type { Stored } from '../contract/stored-rules.ts';
+import type { NumberLoss } from '../metrics/losses.ts';
+import type { Tensor } from '../core/model.ts';
+import type { Stored } from '../store/stored-rules.ts';
 
 export type TreesFacts = {
   readonly classes: readonly string[];

@@ -1,10 +1,10 @@
 // The table on which trees are grown: binned, weighted, with the columns that splits may use.
-import type { Samples } from '../../data/dataset.ts';
-import { tensorAt } from '../contract/begin.ts';
-import { truthOf } from '../contract/evaluate.ts';
-import type { Session, TrainedModel } from '../contract/model.ts';
-import { balancedWeights, placed } from '../contract/row-columns.ts';
-import { countWeights } from '../contract/weighing.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { tensorAt } from '../core/begin.ts';
+import { truthOf } from '../core/evaluate.ts';
+import type { Session, TrainedModel } from '../core/model.ts';
+import { balancedWeights, placed } from '../core/row-columns.ts';
+import { countWeights } from '../core/weighing.ts';
 import { binRows } from './bins.ts';
 import type { TreeCounts, TreesFacts } from './stored.ts';
 

@@ -3,7 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { compileKernels, instantiate } from '../../../src/memory/kernels.ts';
+import { compileKernels, instantiate } from '../../../src/engine/memory/kernels.ts';
 import { variants } from '../../helpers/lab.ts';
 
 const memory = new WebAssembly.Memory({ initial: 64, maximum: 65536, shared: true });

@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { SystemError } from '../../../src/base/errors.ts';
 import { receive } from '../../../src/data/open/pipe.ts';
-import type { ScratchFile } from '../../../src/data/open/scratch.ts';
+import type { ScratchFile } from '../../../src/base/files/address.ts';
 import { CONTROL_BYTES, controlCell } from '../../../src/data/tasks.ts';
 import { failureOf, put, samplesOf } from '../../helpers/loading.ts';
 import { closeHosts, host } from '../../helpers/ways.ts';

@@ -11,7 +11,7 @@ import { openConnection } from '../../../src/data/remote/connection.ts';
 import type { Times } from '../../../src/data/remote/patience.ts';
 import { openRemoteFile } from '../../../src/data/remote/file.ts';
 import { serveFiles, type Fault, type FileServer } from '../../helpers/file-server.ts';
-import type { RemoteFile } from '../../../src/data/remote/address.ts';
+import type { RemoteFile } from '../../../src/base/files/address.ts';
 
 const part = limits.remotePartBytes;
 const quick = { ...limits, remotePauseMinMs: 1, remotePauseMaxMs: 4 };

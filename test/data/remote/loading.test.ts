@@ -13,7 +13,7 @@ import { ARRAY, MTX } from '../../helpers/data-violations.ts';
 import { serveFiles } from '../../helpers/file-server.ts';
 import { gzipMembers, put, ratingsOf, samplesOf, withChunks } from '../../helpers/loading.ts';
 import { assertShares, closeShares, hostAt, loadShares, values } from '../../helpers/shares.ts';
-import type { RemoteFile } from '../../../src/data/remote/address.ts';
+import type { RemoteFile } from '../../../src/base/files/address.ts';
 
 test.after(closeShares);
 

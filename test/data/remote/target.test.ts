@@ -1,7 +1,7 @@
 // Requests for an address: where they go, how they are signed, and what messages show of the address.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { shownAddress, withoutSecrets } from '../../../src/data/remote/address.ts';
+import { shownAddress, withoutSecrets } from '../../../src/base/files/address.ts';
 import { accountOf, type Variables } from '../../../src/data/remote/credentials.ts';
 import { objectUrl, targetOf } from '../../../src/data/remote/target.ts';
 import { signatureOf } from '../../oracle/signature.ts';

@@ -2,9 +2,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { rankedUsers } from '../../../src/models/factors/mf/ranking.ts';
-import type { TrainedModel } from '../../../src/models/contract/model.ts';
-import type { Host } from '../../../src/supervisor/host.ts';
-import { Mf } from '../../../src/api/mf.ts';
+import type { TrainedModel } from '../../../src/models/core/model.ts';
+import type { Host } from '../../../src/engine/supervisor/host.ts';
+import { Mf } from '../../../src/apps/api/mf.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { prngOf } from '../../helpers/lab.ts';
 import { close, fit, neverUp } from '../../helpers/mf.ts';

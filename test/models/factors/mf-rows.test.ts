@@ -2,7 +2,7 @@
 // no pass goes up, and the end is near the best that an independent solver finds.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Ratings } from '../../../src/data/dataset.ts';
+import type { Ratings } from '../../../src/engine/dataset/dataset.ts';
 import { Mf } from '../../../src/index.ts';
 import { noisePenalty, penaltyOf } from '../../../src/models/factors/mf/rows/penalty.ts';
 import { withHost } from '../../helpers/hosts.ts';

@@ -2,11 +2,11 @@
 // returns, planted factors are found again, and the objective comes near the best there is.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { numbersOf } from '../../../src/api/estimator.ts';
+import { numbersOf } from '../../../src/apps/api/estimator.ts';
 import { Mf } from '../../../src/index.ts';
-import type { ModelOptions } from '../../../src/models/contract/options.ts';
+import type { ModelOptions } from '../../../src/models/core/options.ts';
 import { mf } from '../../../src/models/factors/mf/model.ts';
-import type { Host } from '../../../src/supervisor/host.ts';
+import type { Host } from '../../../src/engine/supervisor/host.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { prngOf } from '../../helpers/lab.ts';
 import { close, fit as fitMf } from '../../helpers/mf.ts';

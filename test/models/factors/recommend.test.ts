@@ -3,12 +3,12 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { placeRatings } from '../../../src/api/ratings.ts';
+import { placeRatings } from '../../../src/apps/api/ratings.ts';
 import { limits } from '../../../src/base/limits.ts';
 import { Mf, type Id, type MfModel, type Rating } from '../../../src/index.ts';
 import { openModel, predictsByRows, recommendsByRows } from '../../../src/jobs/saved-model.ts';
-import type { NumberPredictions } from '../../../src/models/contract/predictions.ts';
-import { copyOf } from '../../../src/models/contract/windows.ts';
+import type { NumberPredictions } from '../../../src/models/core/predictions.ts';
+import { copyOf } from '../../../src/models/store/windows.ts';
 import { sidesOf } from '../../../src/models/factors/mf/ids.ts';
 import { mf } from '../../../src/models/factors/mf/model.ts';
 import { rankHere } from '../../../src/models/factors/mf/rank-here.ts';

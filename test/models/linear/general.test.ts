@@ -2,13 +2,13 @@
 // PoissonRegressor, TweedieRegressor and HuberRegressor with tolerances of 1e-12.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ElasticNet } from '../../../src/api/predicting.ts';
+import { ElasticNet } from '../../../src/apps/api/predicting.ts';
 import { createPrng } from '../../../src/base/prng.ts';
-import type { Samples } from '../../../src/data/dataset.ts';
+import type { Samples } from '../../../src/engine/dataset/dataset.ts';
 import { prepareLocalRows } from '../../../src/data/load/row-columns.ts';
-import { selectRowColumns } from '../../../src/models/contract/row-columns.ts';
+import { selectRowColumns } from '../../../src/models/core/row-columns.ts';
 import { elasticNet } from '../../../src/models/linear/lasso/model.ts';
-import type { ModelOptions } from '../../../src/models/contract/options.ts';
+import type { ModelOptions } from '../../../src/models/core/options.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { placeSamples, requestOf, sessionOf, tensorOf } from '../../helpers/models.ts';
 

@@ -2,9 +2,9 @@
 // rest, and the same numbers come out of any number of threads.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Logistic } from '../../../src/api/predicting.ts';
+import { Logistic } from '../../../src/apps/api/predicting.ts';
 import { logistic } from '../../../src/models/linear/logistic/model.ts';
-import type { PathPoint } from '../../../src/models/contract/options.ts';
+import type { PathPoint } from '../../../src/models/core/options.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { close } from '../../helpers/lab.ts';

@@ -2,11 +2,11 @@
 // the same numbers come out of any number of threads.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Svm, Svr } from '../../../src/api/predicting.ts';
-import type { Keeping, TrainOutcome } from '../../../src/models/contract/model.ts';
-import type { ModelOptions } from '../../../src/models/contract/options.ts';
+import { Svm, Svr } from '../../../src/apps/api/predicting.ts';
+import type { Keeping, TrainOutcome } from '../../../src/models/core/model.ts';
+import type { ModelOptions } from '../../../src/models/core/options.ts';
 import { svm } from '../../../src/models/linear/svm/model.ts';
-import type { Host } from '../../../src/supervisor/host.ts';
+import type { Host } from '../../../src/engine/supervisor/host.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { prngOf } from '../../helpers/lab.ts';
 import { randomSamples } from '../../helpers/logistic.ts';

@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import { close, Cnn, CnnRegressor, load } from '../../../src/index.ts';
-import type { ModelOptions } from '../../../src/models/contract/options.ts';
+import type { ModelOptions } from '../../../src/models/core/options.ts';
 import { itemsOf } from '../../../src/models/nets/description.ts';
 import { lineOf } from '../../../src/models/nets/given-layers.ts';
 import { batchSizeFor } from '../../../src/models/nets/options.ts';

@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import { Autoencoder, close, Dnn, DnnRegressor, load } from '../../../src/index.ts';
-import type { ModelOptions } from '../../../src/models/contract/options.ts';
+import type { ModelOptions } from '../../../src/models/core/options.ts';
 import { rateAt } from '../../../src/models/nets/optimizer.ts';
 import {
   bestPass,
@@ -15,8 +15,8 @@ import {
   lossRow,
   unitsOf,
 } from '../../../src/models/nets/pass-loss.ts';
-import { noFaults } from '../../../src/sim/faults.ts';
-import { policyFrom } from '../../../src/tables/freshness.ts';
+import { noFaults } from '../../../src/engine/simulator/faults.ts';
+import { policyFrom } from '../../../src/engine/parameter-server/freshness.ts';
 import { packageFolder } from '../../helpers/command.ts';
 import { all, longTest, some } from '../../helpers/long.ts';
 import { trainOn } from '../../helpers/models.ts';

@@ -5,11 +5,11 @@ import { dirname, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { JobEvent } from '../../../src/jobs/job.ts';
-import type { ModelOptions } from '../../../src/models/contract/options.ts';
-import type { AnyProgram } from '../../../src/program/program.ts';
+import type { ModelOptions } from '../../../src/models/core/options.ts';
+import type { AnyProgram } from '../../../src/engine/program/program.ts';
 import type { NetOptions } from '../../../src/models/nets/state.ts';
-import { noFaults } from '../../../src/sim/faults.ts';
-import { policyFrom, type Policy } from '../../../src/tables/freshness.ts';
+import { noFaults } from '../../../src/engine/simulator/faults.ts';
+import { policyFrom, type Policy } from '../../../src/engine/parameter-server/freshness.ts';
 import { all, some } from '../../helpers/long.ts';
 import { a9aJob, fewRows, trainSimulated } from '../../helpers/simulate.ts';
 

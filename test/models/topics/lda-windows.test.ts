@@ -4,7 +4,7 @@ import { rmSync, truncateSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { programOptions, type LdaRequest } from '../../../src/models/topics/lda/options.ts';
-import type { Corpus } from '../../../src/data/dataset.ts';
+import type { Corpus } from '../../../src/engine/dataset/dataset.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { withCluster } from '../../helpers/joined-hosts.ts';
 import { prngOf } from '../../helpers/lab.ts';

@@ -2,11 +2,11 @@
 // model, and the same seed makes the same model on any threads.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Corpus } from '../../../src/data/dataset.ts';
-import type { Metrics, ModelOptions } from '../../../src/models/contract/options.ts';
+import type { Corpus } from '../../../src/engine/dataset/dataset.ts';
+import type { Metrics, ModelOptions } from '../../../src/models/core/options.ts';
 import { medlda } from '../../../src/models/topics/medlda/model.ts';
-import type { TrainRequest } from '../../../src/models/contract/model.ts';
-import type { Host } from '../../../src/supervisor/host.ts';
+import type { TrainRequest } from '../../../src/models/core/model.ts';
+import type { Host } from '../../../src/engine/supervisor/host.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { prngOf } from '../../helpers/lab.ts';
 import { placeClasses, plantClasses } from '../../helpers/medlda.ts';

@@ -1,5 +1,5 @@
 // Topics in a terminal.
-import type { TopicRow } from '../../../src/models/contract/listings.ts';
+import type { TopicRow } from '../../../src/models/core/listings.ts';
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { topicRows } from '../../../src/models/topics/shared/report/report.ts';

@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { exampleData } from '../../helpers/models.ts';
 import { a9aJob, fewRows, trainSimulated } from '../../helpers/simulate.ts';
-import { noFaults } from '../../../src/sim/faults.ts';
+import { noFaults } from '../../../src/engine/simulator/faults.ts';
 
 const boosting = { model: 'boosting', options: { trees: 2, depth: 6 }, partitions: 8, passes: 2 };
 

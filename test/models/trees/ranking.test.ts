@@ -8,7 +8,7 @@ import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import { BoostingRanker, BoostingRegressor, close, load } from '../../../src/index.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
-import { noFaults } from '../../../src/sim/faults.ts';
+import { noFaults } from '../../../src/engine/simulator/faults.ts';
 import { trainOn } from '../../helpers/models.ts';
 import { a9aJob, trainSimulated } from '../../helpers/simulate.ts';
 

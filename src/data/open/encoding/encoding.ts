@@ -6,7 +6,7 @@ import { judge, type Judgement } from './judge.ts';
 import { decoderOf, type Decoder } from './pages.ts';
 import { errorAt } from '../../parse/codes.ts';
 import type { Note, OpenTask } from '../../tasks.ts';
-import { headOf } from '../../bytes.ts';
+import { headOf } from '../../../base/files/bytes.ts';
 
 export type Encoded = {
   readonly name: string;

@@ -1,6 +1,6 @@
 // Letter bigram models of languages. Each is trained in a millisecond on about a thousand words: the names of
 // countries, languages and currencies in Node's ICU data.
-import { countUp } from '../../lists.ts';
+import { countUp } from '../../../base/lists.ts';
 
 /** Log-probability of `letter` after `before`. A space marks the start and the end of a word. */
 export type Language = (before: string, letter: string) => number;

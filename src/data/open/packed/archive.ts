@@ -5,8 +5,8 @@ import { withOutput } from '../output.ts';
 import { refuse } from '../refused.ts';
 import { spreadsheet } from '../signatures.ts';
 import { readEntry, readZip, type Entry, type Zip } from './zip.ts';
-import { someOf, sumOf } from '../../lists.ts';
-import type { Bytes } from '../../bytes.ts';
+import { someOf, sumOf } from '../../../base/lists.ts';
+import type { Bytes } from '../../../base/files/bytes.ts';
 import type { Opened, OpenTask } from '../../tasks.ts';
 import { assertBounded } from './bound.ts';
 

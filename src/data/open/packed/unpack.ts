@@ -3,7 +3,7 @@ import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { readPieces } from '../../parse/stream.ts';
 import { withOutput, type Output } from '../output.ts';
-import { PIECE_BYTES, piecesIn, type Bytes } from '../../bytes.ts';
+import { PIECE_BYTES, piecesIn, type Bytes } from '../../../base/files/bytes.ts';
 import type { Opened, OpenTask } from '../../tasks.ts';
 import { assertBounded } from './bound.ts';
 

@@ -3,7 +3,7 @@ import { pipeline, Readable } from 'node:stream';
 import { crc32, createInflateRaw } from 'node:zlib';
 import { limits } from '../../../base/limits.ts';
 import { isCancelled } from '../../parse/stream.ts';
-import { piecesIn, readWhole, type Bytes } from '../../bytes.ts';
+import { piecesIn, readWhole, type Bytes } from '../../../base/files/bytes.ts';
 
 export type Entry = {
   readonly name: string;

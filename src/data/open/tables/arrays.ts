@@ -5,7 +5,7 @@ import { entryBytes, type Zip } from '../packed/zip.ts';
 import { refuse } from '../refused.ts';
 import { writeIdx } from './idx.ts';
 import { readArray, countOf, type NumpyArray } from './npy.ts';
-import type { Bytes } from '../../bytes.ts';
+import type { Bytes } from '../../../base/files/bytes.ts';
 import type { Opened, OpenTask } from '../../tasks.ts';
 
 const together = 'save rows and labels together, in Python: numpy.savez("data.npz", X=X, y=y)';

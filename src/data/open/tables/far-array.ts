@@ -1,7 +1,7 @@
 // Finds out whether a NumPy matrix has a column that needs an offset (../../offsets/fit.ts).
 import { attempt } from '../../../base/attempt.ts';
-import { withBytes, type Bytes } from '../../bytes.ts';
-import { upTo } from '../../lists.ts';
+import { withBytes, type Bytes } from '../../../base/files/bytes.ts';
+import { upTo } from '../../../base/lists.ts';
 import { fitOffset, sampleColumn } from '../../offsets/fit.ts';
 import type { Cell } from './cells.ts';
 import { readArray } from './npy.ts';

@@ -1,8 +1,8 @@
 // Reads NumPy's .npy format: a header that is a Python literal, then the elements.
 import { refuse } from '../refused.ts';
 import { timeText, type Cell } from './cells.ts';
-import { upTo } from '../../lists.ts';
-import { readWhole, type Bytes } from '../../bytes.ts';
+import { upTo } from '../../../base/lists.ts';
+import { readWhole, type Bytes } from '../../../base/files/bytes.ts';
 import { DAY_MS } from '../../../base/day-text.ts';
 
 /** Bytes of a file, or of an entry of an archive. */

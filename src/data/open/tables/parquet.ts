@@ -11,7 +11,7 @@ import {
 } from './parquet-packages.ts';
 import { assertShallow, readersOf, type Reader } from './parquet-types.ts';
 import { flatten } from './rows.ts';
-import { readWhole, type Bytes } from '../../bytes.ts';
+import { readWhole, type Bytes } from '../../../base/files/bytes.ts';
 import type { Opened, OpenTask } from '../../tasks.ts';
 
 /** Node's own decompressors are faster. */

@@ -1,7 +1,7 @@
 // A card for each column: its importance, and the score as a function of its value. All cards have the same scale,
 // and a thin line at the mean.
 import { escaped } from '../../../base/page/escaped.ts';
-import { unbroken } from '../../../judging/words.ts';
+import { unbroken } from '../../metrics/words.ts';
 import type { ColumnExplained, Explanation, Unit } from '../explanation.ts';
 import { shownAs } from '../units.ts';
 import { importanceText, shownText } from '../words.ts';

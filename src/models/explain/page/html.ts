@@ -2,7 +2,7 @@
 // prediction of a row.
 import { pageFile } from '../../../base/page/document.ts';
 import { escaped } from '../../../base/page/escaped.ts';
-import { unbroken } from '../../../judging/words.ts';
+import { unbroken } from '../../metrics/words.ts';
 import type { Explanation, PageWords } from '../explanation.ts';
 import {
   headingOf,

@@ -1,6 +1,6 @@
 // Renders vectors of pixels as images for a page. Zero is grey if the vector has negative values, otherwise black.
 import { crc32, deflateSync } from 'node:zlib';
-import type { ImageShape } from '../../../data/dataset.ts';
+import type { ImageShape } from '../../../engine/dataset/dataset.ts';
 
 /** A chunk of a PNG file: length, type, content, checksum. */
 function chunk(type: string, content: Uint8Array): Buffer {

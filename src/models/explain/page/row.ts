@@ -3,7 +3,7 @@ import { escaped } from '../../../base/page/escaped.ts';
 import type { Explanation, RowExplained } from '../explanation.ts';
 import { addsPart, bar, type Scale } from './shapes.ts';
 import { scoreText } from '../words.ts';
-import { unbroken } from '../../../judging/words.ts';
+import { unbroken } from '../../metrics/words.ts';
 
 const partsShown = 15;
 

@@ -1,6 +1,6 @@
 // Bars and numbers that all parts of the page use. Sizes are set by attributes, not inline styles, because the page's
 // content security policy allows only its own style sheet.
-import { percent as percentText, unbroken } from '../../../judging/words.ts';
+import { percent as percentText, unbroken } from '../../metrics/words.ts';
 import type { Unit } from '../explanation.ts';
 import { sureAddsText } from '../words.ts';
 

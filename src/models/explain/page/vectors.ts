@@ -1,8 +1,8 @@
 // Cards for cluster centres and for the vectors of factor models. A card shows a bar for each column. A vector of
 // pixels is shown as an enlarged image instead, because the names of pixels would say nothing.
-import type { Cluster, Factor } from '../../contract/listings.ts';
+import type { Cluster, Factor } from '../../core/listings.ts';
 import { escaped } from '../../../base/page/escaped.ts';
-import { countText } from '../../../judging/words.ts';
+import { countText } from '../../metrics/words.ts';
 import { bar, percent, type Scale } from './shapes.ts';
 
 const columnsShown = 12;

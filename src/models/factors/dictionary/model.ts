@@ -6,22 +6,22 @@
 // every pass, or after batches (Mairal et al. 2010). New rows get their codes by the same lasso, by orthogonal
 // matching pursuit or by a threshold.
 import { partitionsFor } from '../../../base/world.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import { checkShape, tensorAt } from '../../contract/begin.ts';
-import { defineModel } from '../../contract/define.ts';
-import type { Learnt } from '../../contract/learnt.ts';
-import type { Session, TrainedModel, TrainRequest } from '../../contract/model.ts';
-import { bufferBytes } from '../../contract/needs.ts';
-import { choice, flag, integer, leastFall, number, type ValuesOf } from '../../contract/options.ts';
-import { partSums } from '../../../data/rows/parts.ts';
-import { bufferOf, entriesOf, limitsOf } from '../../contract/run.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { checkShape, tensorAt } from '../../core/begin.ts';
+import { defineModel } from '../../core/define.ts';
+import type { Learnt } from '../../core/learnt.ts';
+import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
+import { bufferBytes } from '../../core/needs.ts';
+import { choice, flag, integer, leastFall, number, type ValuesOf } from '../../core/options.ts';
+import { partSums } from '../../../engine/dataset/rows/parts.ts';
+import { bufferOf, entriesOf, limitsOf } from '../../core/run.ts';
 import { judgeConvergence } from '../factorize/convergence.ts';
 import type { FactorizeOptions } from '../factorize/layout.ts';
 import { codingBy, encodeRows, factorize, relativeError } from '../factorize/codes.ts';
 import { factorizeRows } from '../factorize/program.ts';
-import { spreadOf, tellOfScales } from '../../moments.ts';
-import { unauditedLockStep } from '../../contract/unused.ts';
-import { weightsInMemory, weightsOption } from '../../contract/weighing.ts';
+import { spreadOf, tellOfScales } from '../../core/parallel/moments.ts';
+import { unauditedLockStep } from '../../core/unused.ts';
+import { weightsInMemory, weightsOption } from '../../core/weighing.ts';
 
 const usualLimits = { passes: 50, tolerance: 1e-3 };
 

@@ -1,5 +1,5 @@
 // Steps of L-BFGS (Nocedal 1980): directions of descent from the gradient and the last steps.
-import type { ScheduleContext } from '../../../program/program.ts';
+import type { ScheduleContext } from '../../../engine/program/program.ts';
 
 /** Number of previous steps that L-BFGS uses. */
 const memory = 8;

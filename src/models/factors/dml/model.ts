@@ -5,10 +5,10 @@
 // L has `--rank` rows. A warm start begins with the model's L.
 import { refuse } from '../../../base/errors.ts';
 import { soloWorld } from '../../../base/world.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import { checkShape, tensorAt } from '../../contract/begin.ts';
-import { defineModel } from '../../contract/define.ts';
-import type { Session, TrainedModel, TrainRequest } from '../../contract/model.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { checkShape, tensorAt } from '../../core/begin.ts';
+import { defineModel } from '../../core/define.ts';
+import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
 import {
   alikeFlag,
   integer,
@@ -16,20 +16,20 @@ import {
   type Metrics,
   number,
   text,
-} from '../../contract/options.ts';
-import { bufferOf, cellsOf, endedBy, limitsOf, run, runHere } from '../../contract/run.ts';
-import { truthOf } from '../../contract/evaluate.ts';
+} from '../../core/options.ts';
+import { bufferOf, cellsOf, endedBy, limitsOf, run, runHere } from '../../core/run.ts';
+import { truthOf } from '../../core/evaluate.ts';
 import { denseRows } from '../../explain/sample.ts';
-import { columnScales, spreadOf } from '../../moments.ts';
+import { columnScales, spreadOf } from '../../core/parallel/moments.ts';
 import { nearestAccuracy } from '../../neighbours/search.ts';
-import { pickSampleRows } from '../../row-sample.ts';
-import { takeSamples } from '../../subset.ts';
+import { pickSampleRows } from '../../core/row-sample.ts';
+import { takeSamples } from '../../core/subset.ts';
 import { project } from '../project.ts';
 import { atMostColumns, subspaceProgram } from '../pca/subspace.ts';
 import { drawPairs, readPairs } from './pairs.ts';
 import { findPreconditioner, scaleColumns } from './precondition.ts';
 import { dmlProgram } from './program.ts';
-import { unauditedLockStep } from '../../contract/unused.ts';
+import { unauditedLockStep } from '../../core/unused.ts';
 
 const usualLimits = { passes: 100, tolerance: 1e-3 };
 

@@ -4,8 +4,8 @@ import { readFile } from 'node:fs/promises';
 import { SystemError } from '../../../base/errors.ts';
 import { createPrng, type Prng } from '../../../base/prng.ts';
 import { together } from '../../../base/together.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import type { Session } from '../../contract/model.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Session } from '../../core/model.ts';
 import type { Pairs } from './program.ts';
 
 function placePairs({ host }: Session, rows: ArrayLike<number>, choices = 1): Pairs {

@@ -1,8 +1,8 @@
 // Columns in very different units make the steps of L-BFGS so short that it seems to have converged. The solver then
 // works on standardized columns. That changes the variables and the start, but not the objective.
-import type { Samples } from '../../../data/dataset.ts';
-import type { Arena } from '../../../memory/arena.ts';
-import { areOfOneUnit, isOfOneScale, measuredColumns } from '../../moments.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import { areOfOneUnit, isOfOneScale, measuredColumns } from '../../core/parallel/moments.ts';
 
 /** Ratio of the largest to the smallest standard deviation from which the columns are standardized. */
 const ratioMax = 100;

@@ -4,12 +4,12 @@
 //   z = L s x        u_i = Σ_pairs ∂ of the pair's term by z_i        ∂ by L = Σ_i u_i (s x_i)ᵀ
 //
 // L-BFGS gives the steps (lbfgs.ts). L is stored by columns, d × width f64.
-import type { Samples } from '../../../data/dataset.ts';
-import type { ScheduleContext, Setup } from '../../../program/program.ts';
-import type { StepState } from '../../../program/steps.ts';
-import { walkPasses } from '../../../program/passes.ts';
-import { mapRows, type AllRows, type Call } from '../../map-rows.ts';
-import type { Stepping } from '../../phases.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { ScheduleContext, Setup } from '../../../engine/program/program.ts';
+import type { StepState } from '../../../engine/program/steps.ts';
+import { walkPasses } from '../../../engine/program/passes.ts';
+import { mapRows, type AllRows, type Call } from '../../core/parallel/map-rows.ts';
+import type { Stepping } from '../../core/parallel/phases.ts';
 import { eachBlock, factorBytes, packFactor, productBytes, widthFor } from '../products.ts';
 import { descend, openVectors, remember, vectorBytes, type Steps } from './lbfgs.ts';
 

@@ -1,12 +1,12 @@
 // Shared by models that express rows as sums of a few vectors: runs the factorization, encodes rows, and decodes them.
 import { SystemError } from '../../../base/errors.ts';
 import { partitionsFor } from '../../../base/world.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import type { RunResult } from '../../../supervisor/host.ts';
-import { tensorAt } from '../../contract/begin.ts';
-import type { Model, Session, TrainedModel } from '../../contract/model.ts';
-import { bufferOf, cellsOf, run, type Ask } from '../../contract/run.ts';
-import { seenOf } from '../../contract/seen.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { RunResult } from '../../../engine/supervisor/host.ts';
+import { tensorAt } from '../../core/begin.ts';
+import type { Model, Session, TrainedModel } from '../../core/model.ts';
+import { bufferOf, cellsOf, run, type Ask } from '../../core/run.ts';
+import { seenOf } from '../../core/seen.ts';
 import { widthFor } from '../products.ts';
 import type { FactorizeOptions } from './layout.ts';
 import { factorizeRows } from './program.ts';

@@ -1,7 +1,7 @@
 // The scheduler's work on H: initialises it, computes the arrays that a pass over the rows needs, and updates it.
-import type { ScheduleContext } from '../../../program/program.ts';
+import type { ScheduleContext } from '../../../engine/program/program.ts';
 import { factorBytes, packFactor } from '../products.ts';
-import { call } from '../../call.ts';
+import { call } from '../../core/parallel/call.ts';
 import { effort, sumsAt, type FactorizeOptions, type Shape } from './layout.ts';
 
 type Scheduler = ScheduleContext<FactorizeOptions, unknown>;

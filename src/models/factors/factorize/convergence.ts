@@ -1,10 +1,10 @@
 // Decides whether a factorization that has stopped has converged. A pass computes the objective as a difference of f32
 // sums, which is off by a share of the largest column. If that hides the smaller columns, a pass seems to gain nothing
 // long before they are fitted.
-import type { Samples } from '../../../data/dataset.ts';
-import type { Learnt } from '../../contract/learnt.ts';
-import type { Session } from '../../contract/model.ts';
-import { momentsOf } from '../../moments.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Learnt } from '../../core/learnt.ts';
+import type { Session } from '../../core/model.ts';
+import { momentsOf } from '../../core/parallel/moments.ts';
 import type { factorize } from './codes.ts';
 
 /** Rounding error of the objective, as a share of the sums that it is computed from. */

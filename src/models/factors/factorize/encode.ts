@@ -1,7 +1,7 @@
 // Codes of some rows for given vectors.
-import type { Context } from '../../../program/program.ts';
-import type { RowArguments } from '../../map-rows.ts';
-import { call } from '../../call.ts';
+import type { Context } from '../../../engine/program/program.ts';
+import type { RowArguments } from '../../core/parallel/map-rows.ts';
+import { call } from '../../core/parallel/call.ts';
 import { effort, shapeOf, type FactorizeOptions } from './layout.ts';
 
 /** Weighted Σ ‖x‖² over rows of `length` f32 each. `weights`: address of f64 row weights, or 0 if all are 1. */

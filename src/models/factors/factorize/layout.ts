@@ -1,8 +1,8 @@
 // Sizes, sums and limits of a factorization, shared by its passes, its schedule and the models.
-import type { Samples } from '../../../data/dataset.ts';
-import { align } from '../../../memory/address.ts';
-import { descentWorkBytes, scaleWorkBytes } from '../../../memory/products.ts';
-import type { Setup } from '../../../program/program.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { align } from '../../../engine/memory/address.ts';
+import { descentWorkBytes, scaleWorkBytes } from '../../core/work-sizes.ts';
+import type { Setup } from '../../../engine/program/program.ts';
 import { widthFor } from '../products.ts';
 
 export type FactorizeOptions = {

@@ -1,7 +1,7 @@
 // Computes the codes of one row in the caller's thread; program.ts does the same for many rows with a fixed H.
 //
 //   min_w ½ ‖x − Hᵀw‖² + l1 Σ |w| + l2/2 Σ w²      or with the Kullback-Leibler divergence Σ x log(x / y) − x + y, y = Hᵀw
-import type { Tensors } from '../../../data/tensors.ts';
+import type { Tensors } from '../../store/tensors.ts';
 import { effort, settling, type FactorizeOptions } from './layout.ts';
 
 /** Relative ridge added to the diagonal, large enough to cover the rounding errors of G. */

@@ -8,20 +8,20 @@
 // With the Kullback-Leibler divergence both are multiplicative steps. H is stored by columns, d × width f32. Missing
 // numbers are replaced by their approximation, so that a pass never increases the loss of the known numbers (Zhang et
 // al. 2006).
-import type { Samples } from '../../../data/dataset.ts';
-import { align } from '../../../memory/address.ts';
-import { scaleWorkBytes } from '../../../memory/products.ts';
-import { walkPasses } from '../../../program/passes.ts';
-import type { ScheduleContext } from '../../../program/program.ts';
-import type { StepState } from '../../../program/steps.ts';
-import { mapRows, type AllRows, type Call } from '../../map-rows.ts';
-import type { Stepping } from '../../phases.ts';
-import { unpackBytes } from '../../rows.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { align } from '../../../engine/memory/address.ts';
+import { scaleWorkBytes } from '../../core/work-sizes.ts';
+import { walkPasses } from '../../../engine/program/passes.ts';
+import type { ScheduleContext } from '../../../engine/program/program.ts';
+import type { StepState } from '../../../engine/program/steps.ts';
+import { mapRows, type AllRows, type Call } from '../../core/parallel/map-rows.ts';
+import type { Stepping } from '../../core/parallel/phases.ts';
+import { unpackBytes } from '../../core/parallel/rows.ts';
 import { eachBlock, factorBytes, productBytes } from '../products.ts';
 import { fill, makeAtoms, openColumns } from './columns.ts';
 import { cellsOf, settling, shapeOf, sumsAt, type FactorizeOptions } from './layout.ts';
 import { squaresOf, encode, solveDivergence } from './encode.ts';
-import { call } from '../../call.ts';
+import { call } from '../../core/parallel/call.ts';
 
 type Pass = {
   /** Initial value of every w. If undefined, w continues from the previous pass. */

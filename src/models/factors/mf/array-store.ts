@@ -4,11 +4,11 @@
 //   file   │ ratings │ arrays │ arrays │ …        each group of arrays begins at a multiple of 64 bytes
 //   make   take room ─▶ fill it ─▶ keep           pass   open ─▶ use, until another group is opened
 import { assert } from '../../../base/assert.ts';
-import type { RatingFile, Ratings } from '../../../data/dataset.ts';
-import { openRooms, type Room } from '../../../data/rows/rooms.ts';
-import { withSpill, type OpenSpill } from '../../../data/spill/file.ts';
-import { align } from '../../../memory/address.ts';
-import type { Context } from '../../../program/program.ts';
+import type { RatingFile, Ratings } from '../../../engine/dataset/dataset.ts';
+import { openRooms, type Room } from '../../../engine/dataset/rows/rooms.ts';
+import { withSpill, type OpenSpill } from '../../../engine/dataset/spill/file.ts';
+import { align } from '../../../engine/memory/address.ts';
+import type { Context } from '../../../engine/program/program.ts';
 
 /** File positions are counted in units of this size, so that 32 bits can address 256 GiB. */
 const unitBytes = 64;

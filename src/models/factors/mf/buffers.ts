@@ -1,7 +1,7 @@
 // The buffers that the phases of mf share: those of all solvers, and those of sgd. layout.ts describes their content.
 import { limits } from '../../../base/limits.ts';
-import type { BufferSpec, Setup } from '../../../program/program.ts';
-import { countBuffer } from '../../host-counts.ts';
+import type { BufferSpec, Setup } from '../../../engine/program/program.ts';
+import { countBuffer } from '../../core/parallel/host-counts.ts';
 import { storeEnds } from './array-store.ts';
 import { choiceBuffers } from './choice-sizes.ts';
 import { rankBuffers } from './ranking.ts';

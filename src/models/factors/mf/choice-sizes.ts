@@ -1,6 +1,6 @@
 // Sizes of the choice factors, which choices.ts learns: their number, their rows and their buffers.
-import { align } from '../../../memory/address.ts';
-import type { BufferSpec } from '../../../program/program.ts';
+import { align } from '../../../engine/memory/address.ts';
+import type { BufferSpec } from '../../../engine/program/program.ts';
 import { tallBytes } from '../tall.ts';
 import { ratingsOf, type Sized } from './layout.ts';
 

@@ -5,7 +5,7 @@
 //
 // The directions are found on a sample of the users, since more users change them little. The last turn takes all
 // users, so that each item gets a row, however rare it is. Each solver supplies its own loop over the ratings.
-import { onParts, onStratum, runPhase, type Run, type Scheduler, type Walk } from '../../parts.ts';
+import { onParts, onStratum, runPhase, type Run, type Scheduler, type Walk } from '../../core/parallel/parts.ts';
 import { openTall } from '../tall.ts';
 import {
   codeOf,
@@ -20,7 +20,7 @@ import {
 import type { MfContext } from './context.ts';
 import { idsOf, makePiece, passItems, rowsOf, showItems } from './spread.ts';
 import { choiceRank, choiceBytes, choiceLanes } from './choice-sizes.ts';
-import { call } from '../../call.ts';
+import { call } from '../../core/parallel/call.ts';
 
 /** Approximate number of ratings in the sample. */
 const sampleRatings = 500_000;

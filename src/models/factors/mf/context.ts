@@ -1,7 +1,7 @@
 // The state of a worker of mf, and the context that its phases get. `startWorker` (prepare.ts) creates the state.
-import type { RatingReader } from '../../../data/rows/rating-reader.ts';
-import type { Rooms } from '../../../data/rows/rooms.ts';
-import type { PushContext } from '../../../program/program.ts';
+import type { RatingReader } from '../../../engine/dataset/rows/rating-reader.ts';
+import type { Rooms } from '../../../engine/dataset/rows/rooms.ts';
+import type { PushContext } from '../../../engine/program/program.ts';
 import type { ArrayStore } from './array-store.ts';
 import type { MfOptions, MfShape } from './layout.ts';
 

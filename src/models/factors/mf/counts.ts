@@ -3,7 +3,7 @@
 import { promisify } from 'node:util';
 import { deflate, inflate } from 'node:zlib';
 import { SystemError } from '../../../base/errors.ts';
-import type { Session, TrainedModel } from '../../contract/model.ts';
+import type { Session, TrainedModel } from '../../core/model.ts';
 
 export async function packCounts({ host }: Session, at: number, items: number): Promise<string> {
   // A copy, since zlib does not accept shared memory.

@@ -1,11 +1,11 @@
 // Initial rows of users and items. Biases are damped means, item factors are small and random, and user factors are 0.
 // A warm start copies the rows that the trained model has. Sums over all hosts are accumulated from host to host.
-import type { Ratings } from '../../../data/dataset.ts';
-import { bytesOf } from '../../../data/tensors.ts';
-import type { Arena } from '../../../memory/arena.ts';
-import { knownIds } from '../../contract/begin.ts';
-import { copyRows } from '../../contract/filed-rows.ts';
-import type { Session, TrainedModel } from '../../contract/model.ts';
+import type { Ratings } from '../../../engine/dataset/dataset.ts';
+import { bytesOf } from '../../store/tensors.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import { knownIds } from '../../core/begin.ts';
+import { copyRows } from '../../store/filed-rows.ts';
+import type { Session, TrainedModel } from '../../core/model.ts';
 import {
   balanced,
   hostParts,
@@ -16,7 +16,7 @@ import {
   type Run,
   type Scheduler,
   type Walk,
-} from '../../parts.ts';
+} from '../../core/parallel/parts.ts';
 import { rangeOf } from '../../../base/ranges.ts';
 import { choiceBytes } from './choice-sizes.ts';
 import {
@@ -32,7 +32,7 @@ import {
 } from './layout.ts';
 import { factsOf } from './packed.ts';
 import type { MfContext } from './context.ts';
-import { call } from '../../call.ts';
+import { call } from '../../core/parallel/call.ts';
 import { idsOf, makePiece, partRange } from './spread.ts';
 
 /** Address of a tensor, which is loaded first if it is still on disk. 0 if the model has no such tensor. */

@@ -3,11 +3,11 @@
 //
 //   every user      p_u += Σ_i x_ui a_i
 //   a new item      a_it = Σ_u x_ui p_ut / w_t        w_t = Σ_u p_ut² / Σ_i a_it², the eigenvalue of direction t
-import type { Ratings } from '../../../data/dataset.ts';
-import { ownRatingReader } from '../../../data/rows/rating-reader.ts';
-import type { Arena } from '../../../memory/arena.ts';
-import type { Tensor, TrainedModel } from '../../contract/model.ts';
-import { placed } from '../../contract/row-columns.ts';
+import type { Ratings } from '../../../engine/dataset/dataset.ts';
+import { ownRatingReader } from '../../../engine/dataset/rows/rating-reader.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import type { Tensor, TrainedModel } from '../../core/model.ts';
+import { placed } from '../../core/row-columns.ts';
 import { loadTensor } from './first-rows.ts';
 import { sides, type Side } from './layout.ts';
 import { factsOf, fitOf } from './packed.ts';

@@ -1,8 +1,8 @@
 // Maps user and item ids to a model's rows. Small integers are used directly as row indices. Other ids are numbered
 // in order of appearance.
 import { SystemError } from '../../../base/errors.ts';
-import type { Ratings } from '../../../data/dataset.ts';
-import type { NamedTensor } from '../../../data/tensors.ts';
+import type { Ratings } from '../../../engine/dataset/dataset.ts';
+import type { NamedTensor } from '../../store/tensors.ts';
 
 /** Id of a user or an item. 7 and '7' are the same. */
 export type Id = number | string;

@@ -2,15 +2,15 @@
 // different order. They are reordered one range at a time as they are saved or read, which avoids a second copy of the
 // whole model. Each host has some of the rows.
 import type { Range } from '../../../base/ranges.ts';
-import type { Ratings } from '../../../data/dataset.ts';
-import { openPieces } from '../../../memory/pieces.ts';
-import type { RunResult } from '../../../supervisor/host.ts';
-import type { Session, Tensor } from '../../contract/model.ts';
-import { bufferOf } from '../../contract/run.ts';
+import type { Ratings } from '../../../engine/dataset/dataset.ts';
+import { openPieces } from '../../../engine/memory/pieces.ts';
+import type { RunResult } from '../../../engine/supervisor/host.ts';
+import type { Session, Tensor } from '../../core/model.ts';
+import { bufferOf } from '../../core/run.ts';
 import { choiceBytes, choiceRank } from './choice-sizes.ts';
 import { mfShape, resultOf, type Side } from './layout.ts';
 import type { programOptions } from './options.ts';
-import { call } from '../../call.ts';
+import { call } from '../../core/parallel/call.ts';
 import { rowsShape } from './rows/layout.ts';
 
 /** A slice of each row of a table: `lanes` floats, starting at index `from`. */

@@ -6,9 +6,9 @@
 //   grid buffer, one line of 32 bytes per block (a, b), at (a·G + b)·32:
 //     { runs, runCount, ix, values, count, unit, bytes }   counts and offsets, i32; unit, bytes: see array-store.ts
 import { assert } from '../../../base/assert.ts';
-import type { Dataset, Ratings } from '../../../data/dataset.ts';
-import { align, readAddress, readInteger } from '../../../memory/address.ts';
-import type { Context, Setup } from '../../../program/program.ts';
+import type { Dataset, Ratings } from '../../../engine/dataset/dataset.ts';
+import { align, readAddress, readInteger } from '../../../engine/memory/address.ts';
+import type { Context, Setup } from '../../../engine/program/program.ts';
 import type { ArrayStore } from './array-store.ts';
 
 /** One side of a trained model for a warm start: addresses in the host's memory. */

@@ -7,20 +7,20 @@
 //   warm start  known users and items begin with the model's rows; update.ts merges the result with the model
 //   solvers     sgd on a rotation schedule: src/models/factors/mf/sgd.ts
 //               als and ccd, row by row: src/models/factors/mf/rows/program.ts
-import type { Ratings } from '../../../data/dataset.ts';
-import { openPieces } from '../../../memory/pieces.ts';
-import { leastFall, type Metrics } from '../../contract/options.ts';
-import type { NumberPredictions } from '../../contract/predictions.ts';
-import type { RunResult } from '../../../supervisor/host.ts';
-import { bufferOf, cellsOf, run, runHere, totalsOf } from '../../contract/run.ts';
-import { auditMetrics, type Session, type TrainedModel } from '../../contract/model.ts';
+import type { Ratings } from '../../../engine/dataset/dataset.ts';
+import { openPieces } from '../../../engine/memory/pieces.ts';
+import { leastFall, type Metrics } from '../../core/options.ts';
+import type { NumberPredictions } from '../../core/predictions.ts';
+import type { RunResult } from '../../../engine/supervisor/host.ts';
+import { bufferOf, cellsOf, run, runHere, totalsOf } from '../../core/run.ts';
+import { auditMetrics, type Session, type TrainedModel } from '../../core/model.ts';
 import { choiceRank } from './choice-sizes.ts';
 import { packCounts, packRated } from './counts.ts';
 import { firstRowsOf } from './first-rows.ts';
 import { resultOf, type Side } from './layout.ts';
-import { checkShape } from '../../contract/begin.ts';
-import { defineModel } from '../../contract/define.ts';
-import type { Learnt } from '../../contract/learnt.ts';
+import { checkShape } from '../../core/begin.ts';
+import { defineModel } from '../../core/define.ts';
+import type { Learnt } from '../../core/learnt.ts';
 import { laidFactors } from './laid.ts';
 import { mfNeeds, mfWrites } from './needs.ts';
 import {
@@ -42,8 +42,8 @@ import {
   type Facts,
 } from './packed.ts';
 import { mfPredict, rowsIn } from './predict.ts';
-import { tensorsOf } from '../../contract/stored.ts';
-import { idTensors } from '../../contract/facts.ts';
+import { tensorsOf } from '../../store/stored.ts';
+import { idTensors } from '../../core/facts.ts';
 import { rankHere } from './rank-here.ts';
 import { offered, rankCells, rankingMetrics } from './ranking.ts';
 import { itemsAlike, recommend } from './recommend.ts';

@@ -1,9 +1,9 @@
 // Memory and disk space of a training, computed from the sizes of its ratings. `choose` in
 // src/jobs/memory/training.ts uses them to decide where the ratings are stored.
-import type { Ratings } from '../../../data/dataset.ts';
-import { spare } from '../../../data/rows/rooms.ts';
-import type { AnyProgram, Setup } from '../../../program/program.ts';
-import { bufferBytes, type Sketched } from '../../contract/needs.ts';
+import type { Ratings } from '../../../engine/dataset/dataset.ts';
+import { spare } from '../../../engine/dataset/rows/rooms.ts';
+import type { AnyProgram, Setup } from '../../../engine/program/program.ts';
+import { bufferBytes, type Sketched } from '../../core/needs.ts';
 import { countBytes, mfShape, sides, sizeOf, type MfOptions } from './layout.ts';
 import { programOptions, type MfRequest } from './options.ts';
 import { roomBytes, rowsShape } from './rows/layout.ts';

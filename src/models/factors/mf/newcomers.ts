@@ -6,7 +6,7 @@
 //   implicit   Σ_i c_i (t_i − p·q_i)² + λ ‖p‖²                       over all items, as in model.ts
 //
 // k: the shrinkage of sgd, which counts like k ratings of 0 for every row. λ and k come from the training.
-import type { OwnRating, Session, TrainedModel } from '../../contract/model.ts';
+import type { OwnRating, Session, TrainedModel } from '../../core/model.ts';
 import { factsOf, fitOf, rankingFactors, rowBytesOf, type Facts } from './packed.ts';
 
 /** Number of ratings that the kernel gathers at a time. */

@@ -1,6 +1,6 @@
 // Predicts the rating of one item by one user, in the caller's thread: μ + b_u + b_i + p_u·q_i, within the range of
 // the training ratings.
-import type { Tensors } from '../../../data/tensors.ts';
+import type { Tensors } from '../../store/tensors.ts';
 import { checkId, type Id, type Sides } from './ids.ts';
 import type { Facts } from './packed.ts';
 

@@ -1,13 +1,13 @@
 // The options of mf, and how its programs' options are derived from them.
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
-import type { Ratings } from '../../../data/dataset.ts';
-import { byData, choice, flag, integer, number, type ValuesOf } from '../../contract/options.ts';
-import type { TrainRequest } from '../../contract/model.ts';
+import type { Ratings } from '../../../engine/dataset/dataset.ts';
+import { byData, choice, flag, integer, number, type ValuesOf } from '../../core/options.ts';
+import type { TrainRequest } from '../../core/model.ts';
 import type { MfOptions } from './layout.ts';
 import { factsOf } from './packed.ts';
 import type { RowsOptions } from './rows/layout.ts';
-import { lockStepOnly, type Unused } from '../../contract/unused.ts';
+import { lockStepOnly, type Unused } from '../../core/unused.ts';
 
 export const defaultPasses = { sgd: 8, als: 10, ccd: 10 } as const;
 /** With few ratings sgd takes more passes, until there are `updatesMin` updates, but at most `sgdPassesMax` passes. */

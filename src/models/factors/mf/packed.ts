@@ -1,13 +1,13 @@
 // The facts of a saved factorization, and its rows packed for prediction: consecutive, padded, and with the biases
 // stored inside the rows.
-import type { Ratings } from '../../../data/dataset.ts';
-import { sizeOf } from '../../../data/tensors.ts';
-import type { Arena } from '../../../memory/arena.ts';
-import { openRows, type FiledTensor } from '../../contract/filed-rows.ts';
-import type { Session, Tensor, TrainedModel } from '../../contract/model.ts';
-import type { Stored } from '../../contract/stored-rules.ts';
-import { runsOf, windowsOf } from '../../contract/windows.ts';
-import { align } from '../../../memory/address.ts';
+import type { Ratings } from '../../../engine/dataset/dataset.ts';
+import { sizeOf } from '../../store/tensors.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import { openRows, type FiledTensor } from '../../store/filed-rows.ts';
+import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
+import type { Stored } from '../../store/stored-rules.ts';
+import { runsOf, windowsOf } from '../../store/windows.ts';
+import { align } from '../../../engine/memory/address.ts';
 import { likedFrom } from './ranking.ts';
 
 /** Describes the choice factors, a second set of factors that ranks items: see assembly/models/mf-choices.ts. */
@@ -30,7 +30,7 @@ export type Facts = Pick<
 
 export const factsOf = (trained: TrainedModel) => trained.facts as Facts;
 
-/** Declares the facts and tensors of a model: see src/models/contract/stored.ts. */
+/** Declares the facts and tensors of a model: see src/models/store/stored.ts. */
 export function mfState(stored: Stored): void {
   const [users, items] = [stored.count('users', 1), stored.count('items', 1)];
   const rank = stored.count('rank', 1);

@@ -2,13 +2,13 @@
 // data-parallel over the blocks of the data, no tables.
 //
 //   sums: Σ e², Σ |e|
-import type { Ratings } from '../../../data/dataset.ts';
-import { ownRatingReader, type RatingReader } from '../../../data/rows/rating-reader.ts';
-import { defineProgram, type Context, type PartitionWork } from '../../../program/program.ts';
-import { ranges } from '../../../schedule/rotation.ts';
-import type { Session } from '../../contract/model.ts';
-import { sumsBytes } from '../../contract/run.ts';
-import { call } from '../../call.ts';
+import type { Ratings } from '../../../engine/dataset/dataset.ts';
+import { ownRatingReader, type RatingReader } from '../../../engine/dataset/rows/rating-reader.ts';
+import { defineProgram, type Context, type PartitionWork } from '../../../engine/program/program.ts';
+import { ranges } from '../../../engine/scheduler/rotation.ts';
+import type { Session } from '../../core/model.ts';
+import { sumsBytes } from '../../core/run.ts';
+import { call } from '../../core/parallel/call.ts';
 import { ratingsOf, type Side } from './layout.ts';
 
 /** Arguments of mf_predict in assembly/models/mf.ts that stay the same for all ratings. */

@@ -2,11 +2,11 @@
 // parts, sorts the ratings by parts, and builds the grid. The kernels and a drawing are in assembly/models/mf-grid.ts.
 // The tasks of a phase write to disjoint memory, so the result does not depend on how the work is distributed.
 import type { Range } from '../../../base/ranges.ts';
-import type { RatingBlock } from '../../../data/dataset.ts';
-import { ownRatingReader, triple, type RatingReader } from '../../../data/rows/rating-reader.ts';
-import { openRooms } from '../../../data/rows/rooms.ts';
-import type { Context } from '../../../program/program.ts';
-import { addCounts, openCounts, sumCounts } from '../../host-counts.ts';
+import type { RatingBlock } from '../../../engine/dataset/dataset.ts';
+import { ownRatingReader, triple, type RatingReader } from '../../../engine/dataset/rows/rating-reader.ts';
+import { openRooms } from '../../../engine/dataset/rows/rooms.ts';
+import type { Context } from '../../../engine/program/program.ts';
+import { addCounts, openCounts, sumCounts } from '../../core/parallel/host-counts.ts';
 import {
   everywhere,
   hostOfWorker,
@@ -17,7 +17,7 @@ import {
   type Run,
   type Scheduler,
   type Walk,
-} from '../../parts.ts';
+} from '../../core/parallel/parts.ts';
 import { openArrayStore } from './array-store.ts';
 import {
   countBytes,
@@ -33,7 +33,7 @@ import {
   type MfShape,
   type Side,
 } from './layout.ts';
-import { call } from '../../call.ts';
+import { call } from '../../core/parallel/call.ts';
 import { partRange, placePart } from './spread.ts';
 import type { MfState, MfContext } from './context.ts';
 

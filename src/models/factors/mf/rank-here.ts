@@ -1,11 +1,11 @@
 // Ranking metrics of a saved or trained model, in a run of their own: see ranking.ts. Each partition ranks items for
 // some of the users.
-import type { Ratings } from '../../../data/dataset.ts';
-import { ownRatingReader } from '../../../data/rows/rating-reader.ts';
-import { defineProgram, type PartitionWork } from '../../../program/program.ts';
-import type { RankingRequest, Session, TrainedModel } from '../../contract/model.ts';
-import type { Metrics } from '../../contract/options.ts';
-import { runHere, sumsBytes, totalsOf } from '../../contract/run.ts';
+import type { Ratings } from '../../../engine/dataset/dataset.ts';
+import { ownRatingReader } from '../../../engine/dataset/rows/rating-reader.ts';
+import { defineProgram, type PartitionWork } from '../../../engine/program/program.ts';
+import type { RankingRequest, Session, TrainedModel } from '../../core/model.ts';
+import type { Metrics } from '../../core/options.ts';
+import { runHere, sumsBytes, totalsOf } from '../../core/run.ts';
 import { placeCounts } from './counts.ts';
 import { ratingsOf } from './layout.ts';
 import { factsOf, leastLiked, packRows, rankingFactors, rowBytesOf } from './packed.ts';
@@ -18,7 +18,7 @@ import {
   rankingMetrics,
   rankUsers,
 } from './ranking.ts';
-import { placeIntegers } from '../../../memory/integer-arrays.ts';
+import { placeIntegers } from '../../../engine/memory/integer-arrays.ts';
 
 /** Byte offsets of the users' rows and lists, in the order of the users, and of the items' rows. */
 type MfRankOptions = {

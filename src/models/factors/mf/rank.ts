@@ -1,6 +1,6 @@
 // Ranking metrics at the end of a training with a test set, computed for one part of the users at a time: ranking.ts.
-import { readInteger } from '../../../memory/address.ts';
-import type { Scheduler } from '../../parts.ts';
+import { readInteger } from '../../../engine/memory/address.ts';
+import type { Scheduler } from '../../core/parallel/parts.ts';
 import { choiceBytes } from './choice-sizes.ts';
 import { ratingsOf, type MfOptions } from './layout.ts';
 import { countsOf, segments, testSegments } from './prepare.ts';

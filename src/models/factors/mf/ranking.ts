@@ -6,10 +6,10 @@
 //
 // The same metrics are computed for the most popular items, a baseline without a model. Training computes them in its
 // run (rank.ts), `evaluate` in a run of its own (rank-here.ts).
-import type { Ratings } from '../../../data/dataset.ts';
-import type { Kernels } from '../../../memory/signatures.ts';
-import type { Arena } from '../../../memory/arena.ts';
-import type { Metrics } from '../../contract/options.ts';
+import type { Ratings } from '../../../engine/dataset/dataset.ts';
+import type { Kernels } from '../../../engine/memory/signatures.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import type { Metrics } from '../../core/options.ts';
 
 /** k: number of items that are recommended to each user. */
 export const offered = 10;

@@ -1,15 +1,15 @@
 // Finds the items that users are most likely to choose and to like, and predicts their ratings. Also finds similar
 // items. Each partition has some of the users, and searches all items for each.
 import { SystemError } from '../../../base/errors.ts';
-import type { Ratings } from '../../../data/dataset.ts';
-import { upTo } from '../../../data/lists.ts';
-import { placeIntegers } from '../../../memory/integer-arrays.ts';
-import { sizeOf } from '../../../data/tensors.ts';
-import { align } from '../../../memory/address.ts';
-import type { Arena } from '../../../memory/arena.ts';
-import { defineProgram, type PartitionWork } from '../../../program/program.ts';
-import { tensorAt } from '../../contract/begin.ts';
-import { openRows } from '../../contract/filed-rows.ts';
+import type { Ratings } from '../../../engine/dataset/dataset.ts';
+import { upTo } from '../../../base/lists.ts';
+import { placeIntegers } from '../../../engine/memory/integer-arrays.ts';
+import { sizeOf } from '../../store/tensors.ts';
+import { align } from '../../../engine/memory/address.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import { defineProgram, type PartitionWork } from '../../../engine/program/program.ts';
+import { tensorAt } from '../../core/begin.ts';
+import { openRows } from '../../store/filed-rows.ts';
 import type {
   AlikeRequest,
   OwnRating,
@@ -18,9 +18,9 @@ import type {
   RecommendRequest,
   Session,
   TrainedModel,
-} from '../../contract/model.ts';
-import { runHere } from '../../contract/run.ts';
-import { rowsHere } from '../../contract/windows.ts';
+} from '../../core/model.ts';
+import { runHere } from '../../core/run.ts';
+import { rowsHere } from '../../store/windows.ts';
 import { placeCounts, ratedOf } from './counts.ts';
 import { solveNewcomers, sumNewcomers } from './newcomers.ts';
 import {
@@ -32,7 +32,7 @@ import {
   type Factors,
 } from './packed.ts';
 import { predictRatings, type Scorer } from './predict.ts';
-import { call } from '../../call.ts';
+import { call } from '../../core/parallel/call.ts';
 
 type MfRecommendOptions = {
   /** Packed factor rows: `ranking` for ranking the items, `ratings` for predicting ratings. */

@@ -21,9 +21,9 @@
 // bench/solvers.bench.ts measures the gain from prior and biases. Four ratings of one user are one mini-batch.
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
-import { walkPasses } from '../../../program/passes.ts';
-import { defineProgram } from '../../../program/program.ts';
-import { createCosts, type Costs } from '../../../schedule/costs.ts';
+import { walkPasses } from '../../../engine/program/passes.ts';
+import { defineProgram } from '../../../engine/program/program.ts';
+import { createCosts, type Costs } from '../../../engine/scheduler/costs.ts';
 import {
   blockConflict,
   everywhere,
@@ -35,7 +35,7 @@ import {
   type Run,
   type Scheduler,
   type Walk,
-} from '../../parts.ts';
+} from '../../core/parallel/parts.ts';
 import { gridChoicePhases, learnGridChoices } from './choices.ts';
 import { firstPhases, startRows } from './first-rows.ts';
 import {
@@ -63,7 +63,7 @@ import { buildPart, commonPhases, countRatings, orderSides, startWorker } from '
 import type { MfContext, MfState } from './context.ts';
 import { orderPopular, rankGridPart, sumRanks } from './rank.ts';
 import { offerBytes, offered } from './ranking.ts';
-import { call } from '../../call.ts';
+import { call } from '../../core/parallel/call.ts';
 import { idsOf, makePiece, passItems, rowsOf, savedRows, showItems, sidePieces } from './spread.ts';
 
 /** Computes mean, standard deviation and step of the ratings. */

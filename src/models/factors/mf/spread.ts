@@ -14,9 +14,9 @@
 // several hosts, each gets a copy of all item rows for the test ratings. The copy first holds the main factors, and
 // later the choice factors.
 import type { Range } from '../../../base/ranges.ts';
-import type { Spread } from '../../../program/pass-state.ts';
-import type { BufferSpec, Context, Setup } from '../../../program/program.ts';
-import { workerNear } from '../../parts.ts';
+import type { Spread } from '../../../engine/program/pass-state.ts';
+import type { BufferSpec, Context, Setup } from '../../../engine/program/program.ts';
+import { workerNear } from '../../core/parallel/parts.ts';
 import { choiceBytes } from './choice-sizes.ts';
 import { mfShape, sides, sizeOf, type MfOptions, type MfShape, type Side } from './layout.ts';
 import type { MfContext } from './context.ts';

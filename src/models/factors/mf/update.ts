@@ -6,14 +6,14 @@
 // many have taught. A model stores m for items only; users count as having the mean number.
 // If the batch has all saved users, and at least the saved number of ratings of each item, it is taken to include the
 // earlier ratings, as when an interrupted training goes on. The trained rows then replace the saved ones.
-import type { Ratings } from '../../../data/dataset.ts';
+import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { countRatings } from '../../../data/load/extend-ids.ts';
-import type { Arena } from '../../../memory/arena.ts';
-import { findTensor, viewFloats } from '../../contract/axes.ts';
-import { knownIds, refuseWarmStart } from '../../contract/begin.ts';
-import { onAllHosts } from '../../contract/exchange.ts';
-import type { Session, Tensor, TrainedModel } from '../../contract/model.ts';
-import { placeIntegers } from '../../../memory/integer-arrays.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import { findTensor, viewFloats } from '../../core/axes.ts';
+import { knownIds, refuseWarmStart } from '../../core/begin.ts';
+import { onAllHosts } from '../../core/exchange.ts';
+import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
+import { placeIntegers } from '../../../engine/memory/integer-arrays.ts';
 import { packCounts, packRated, placeCounts, ratedOf } from './counts.ts';
 import { loadTensor } from './first-rows.ts';
 import { foldInChoices } from './fold-in.ts';

@@ -9,12 +9,12 @@
 // warm start begins with the model's parts.
 import { createPrng } from '../../../base/prng.ts';
 import { partitionsFor } from '../../../base/world.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import { checkShape, tensorAt } from '../../contract/begin.ts';
-import { defineModel } from '../../contract/define.ts';
-import type { Learnt } from '../../contract/learnt.ts';
-import type { Session, TrainedModel, TrainRequest } from '../../contract/model.ts';
-import { bufferBytes } from '../../contract/needs.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { checkShape, tensorAt } from '../../core/begin.ts';
+import { defineModel } from '../../core/define.ts';
+import type { Learnt } from '../../core/learnt.ts';
+import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
+import { bufferBytes } from '../../core/needs.ts';
 import {
   choice,
   integer,
@@ -22,17 +22,17 @@ import {
   number,
   type Metrics,
   type ValuesOf,
-} from '../../contract/options.ts';
-import { partSums } from '../../../data/rows/parts.ts';
-import { bufferOf, cellsOf, entriesOf, limitsOf, run } from '../../contract/run.ts';
+} from '../../core/options.ts';
+import { partSums } from '../../../engine/dataset/rows/parts.ts';
+import { bufferOf, cellsOf, entriesOf, limitsOf, run } from '../../core/run.ts';
 import { judgeConvergence } from '../factorize/convergence.ts';
 import { subspaceBytes, subspaceProgram } from '../pca/subspace.ts';
 import type { FactorizeOptions } from '../factorize/layout.ts';
 import { codingBy, encodeRows, factorize, relativeError } from '../factorize/codes.ts';
 import { factorizeRows } from '../factorize/program.ts';
 import { partsDone, partShares, partsListing } from './parts.ts';
-import { unauditedLockStep } from '../../contract/unused.ts';
-import { weightsInMemory, weightsOption } from '../../contract/weighing.ts';
+import { unauditedLockStep } from '../../core/unused.ts';
+import { weightsInMemory, weightsOption } from '../../core/weighing.ts';
 
 const usualLimits = { passes: 500, tolerance: 1e-5 };
 /**

@@ -4,12 +4,12 @@ import type {
   TopicRow,
   TopicsDone,
   TopicsListing,
-} from '../../contract/listings.ts';
+} from '../../core/listings.ts';
 import { refuse, SystemError } from '../../../base/errors.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import type { Arena } from '../../../memory/arena.ts';
-import { tensorAt } from '../../contract/begin.ts';
-import type { TrainedModel } from '../../contract/model.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import { tensorAt } from '../../core/begin.ts';
+import type { TrainedModel } from '../../core/model.ts';
 import { largestIndices } from '../../../base/floats.ts';
 
 type Parts = Pick<Samples, 'columns' | 'columnNames' | 'base'> & {

@@ -5,12 +5,12 @@
 // A row becomes z = Vᵀ y; with --whiten each component is divided by its standard deviation. A warm start begins with
 // the model's components.
 import { partitionsFor } from '../../../base/world.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import { findTensor, viewFloats } from '../../contract/axes.ts';
-import { checkShape, tensorAt } from '../../contract/begin.ts';
-import { defineModel } from '../../contract/define.ts';
-import type { Learnt } from '../../contract/learnt.ts';
-import type { Session, TrainedModel, TrainRequest } from '../../contract/model.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { findTensor, viewFloats } from '../../core/axes.ts';
+import { checkShape, tensorAt } from '../../core/begin.ts';
+import { defineModel } from '../../core/define.ts';
+import type { Learnt } from '../../core/learnt.ts';
+import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
 import {
   alikeFlag,
   flag,
@@ -18,16 +18,16 @@ import {
   number,
   orShare,
   type ValuesOf,
-} from '../../contract/options.ts';
-import { partSums } from '../../../data/rows/parts.ts';
-import { bufferOf, cellsOf, endedBy, limitsOf, run } from '../../contract/run.ts';
-import { columnScales, momentBytes, momentsOf, spreadOf, tellOfScales } from '../../moments.ts';
+} from '../../core/options.ts';
+import { partSums } from '../../../engine/dataset/rows/parts.ts';
+import { bufferOf, cellsOf, endedBy, limitsOf, run } from '../../core/run.ts';
+import { columnScales, momentBytes, momentsOf, spreadOf, tellOfScales } from '../../core/parallel/moments.ts';
 import { project } from '../project.ts';
 import type { SubspaceOptions } from './subspace.ts';
 import { atMostColumns, subspaceBytes, subspaceProgram } from './subspace.ts';
 import { whitenFacts, whitening, type WhitenFacts } from './whiten.ts';
-import { unauditedLockStep } from '../../contract/unused.ts';
-import { weightsInMemory, weightsOption } from '../../contract/weighing.ts';
+import { unauditedLockStep } from '../../core/unused.ts';
+import { weightsInMemory, weightsOption } from '../../core/weighing.ts';
 
 const usualLimits = { passes: 100, tolerance: 1e-3 };
 const componentsMax = 10_000;

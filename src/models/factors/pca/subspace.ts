@@ -11,12 +11,12 @@
 // as when columns have other units. The search then restarts with new products of its best vectors, which hardly touch
 // the large directions.
 import { SystemError } from '../../../base/errors.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import { align } from '../../../memory/address.ts';
-import { walkPasses } from '../../../program/passes.ts';
-import type { ScheduleContext, Setup } from '../../../program/program.ts';
-import { bufferBytes, type Sketched } from '../../contract/needs.ts';
-import { mapRows, type Call } from '../../map-rows.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { align } from '../../../engine/memory/address.ts';
+import { walkPasses } from '../../../engine/program/passes.ts';
+import type { ScheduleContext, Setup } from '../../../engine/program/program.ts';
+import { bufferBytes, type Sketched } from '../../core/needs.ts';
+import { mapRows, type Call } from '../../core/parallel/map-rows.ts';
 import {
   eachBlock,
   factorBytes,

@@ -1,12 +1,12 @@
 // Cross-validation of elastic-net with losses other than the squared one. It chooses λ, as a share of λmax, by the
 // mean loss on the held-out rows.
-import type { Samples } from '../../../data/dataset.ts';
-import { lossOfNumber, type NumberLoss } from '../../../judging/losses.ts';
-import { crossSplits } from '../../../judging/splits.ts';
-import type { Learnt, Train } from '../../contract/learnt.ts';
-import type { Session, TrainRequest } from '../../contract/model.ts';
-import type { PathPoint, ValuesOf } from '../../contract/options.ts';
-import { countWeights } from '../../contract/weighing.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { lossOfNumber, type NumberLoss } from '../../metrics/losses.ts';
+import { crossSplits } from '../../metrics/splits.ts';
+import type { Learnt, Train } from '../../core/learnt.ts';
+import type { Session, TrainRequest } from '../../core/model.ts';
+import type { PathPoint, ValuesOf } from '../../core/options.ts';
+import { countWeights } from '../../core/weighing.ts';
 import type { elasticNetOptions } from '../lasso/options.ts';
 import { checkParts, tryPart, type Tried } from '../shared/parts.ts';
 

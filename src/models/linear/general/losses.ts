@@ -1,10 +1,10 @@
 // All losses of elastic-net but the squared loss: as options, and as codes for the solver. The formulas are in
-// assembly/logistic/losses.ts, and for evaluations in src/judging/losses.ts.
-import type { Samples } from '../../../data/dataset.ts';
-import type { NumberLoss } from '../../../judging/losses.ts';
-import { lossOptions } from '../../contract/number-loss.ts';
-import { choice, type ValuesOf } from '../../contract/options.ts';
-import { losses, type Loss } from '../logistic/losses.ts';
+// assembly/logistic/losses.ts, and for evaluations in src/models/metrics/losses.ts.
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { NumberLoss } from '../../metrics/losses.ts';
+import { lossOptions } from '../../core/number-loss.ts';
+import { choice, type ValuesOf } from '../../core/options.ts';
+import { losses, type Loss } from '../solvers/newton/losses.ts';
 
 export const generalOptions = {
   ...lossOptions,

@@ -9,14 +9,14 @@
 // The solver of logistic regression minimizes these losses (assembly/logistic/losses.ts). The duality gap is relative
 // to the objective.
 import { refuse } from '../../../base/errors.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import type { NumberLoss } from '../../../judging/losses.ts';
-import type { Learnt } from '../../contract/learnt.ts';
-import type { Session, TrainRequest } from '../../contract/model.ts';
-import { checkTargets } from '../../contract/number-loss.ts';
-import type { ValuesOf } from '../../contract/options.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { NumberLoss } from '../../metrics/losses.ts';
+import type { Learnt } from '../../core/learnt.ts';
+import type { Session, TrainRequest } from '../../core/model.ts';
+import { checkTargets } from '../../core/number-loss.ts';
+import type { ValuesOf } from '../../core/options.ts';
 import type { elasticNetOptions } from '../lasso/options.ts';
-import { solveLosses } from '../logistic/solve.ts';
+import { solveLosses } from '../solvers/newton/solve.ts';
 import { usualRatio } from '../lasso/options.ts';
 import { codeOf, lossOf } from './losses.ts';
 import { balancePenalties, pathBeginsAnew } from '../shared/lambdas.ts';

@@ -1,11 +1,11 @@
-// Chooses the variables that join the working set, by the schedule (src/schedule).
+// Chooses the variables that join the working set, by the schedule (src/engine/scheduler).
 //
 //   dynamic                 the worst violators of optimality first, and only violators
 //   static, random, cyclic  the next variables of the schedule, violators or not: for comparison
 import { createPrng, type Prng } from '../../../base/prng.ts';
-import { createSchedule, type Schedule, type ScheduleKind } from '../../../schedule/schedule.ts';
-import { call } from '../../call.ts';
-import { columnVectors, listOf, type Lane } from './layout.ts';
+import { createSchedule, type Schedule, type ScheduleKind } from '../../../engine/scheduler/schedule.ts';
+import { call } from '../../core/parallel/call.ts';
+import { columnVectors, listOf, type Lane } from '../solvers/working-set/layout.ts';
 
 export type Ask = {
   readonly lane: Lane;

@@ -10,11 +10,11 @@ import {
   result,
   type Lane,
   type LaneName,
-} from './layout.ts';
+} from '../solvers/working-set/layout.ts';
 import { placesBytes, writePlaces } from '../shared/gram.ts';
-import { solveAt, startSolver } from './solver.ts';
-import type { Phases } from './solver-state.ts';
-import { perform, wholeOwn } from './work.ts';
+import { solveAt, startSolver } from '../solvers/working-set/solver.ts';
+import type { Phases } from '../solvers/working-set/solver-state.ts';
+import { perform, wholeOwn } from '../solvers/working-set/work.ts';
 
 export type FoldPlaces = {
   /** Address of one record per fold and λ (`foldLine` bytes, f64): Σ squared errors, row count, gap / target gap. */

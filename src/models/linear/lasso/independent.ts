@@ -1,12 +1,12 @@
 // lasso and elastic-net with --updates independent: reads the results of the program linear-phases.
 import { assert } from '../../../base/assert.ts';
 import { SystemError } from '../../../base/errors.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import type { Metrics, PathPoint, Stall } from '../../contract/options.ts';
-import type { RunResult } from '../../../supervisor/host.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Metrics, PathPoint, Stall } from '../../core/options.ts';
+import type { RunResult } from '../../../engine/supervisor/host.ts';
 import { solveIndependent } from '../shared/independent.ts';
-import type { Session, TrainRequest } from '../../contract/model.ts';
-import type { LassoOptions } from './layout.ts';
+import type { Session, TrainRequest } from '../../core/model.ts';
+import type { LassoOptions } from '../solvers/working-set/layout.ts';
 import type { LassoValues } from './options.ts';
 
 /** Results that the model needs from a solver. */

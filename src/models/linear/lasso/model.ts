@@ -5,24 +5,24 @@
 //               is at most tolerance · ‖y − ȳ‖²/2n
 //   α           without --lambda, --l1-ratio refers to labels of standard deviation 1; α is the equivalent
 //               ratio for the unscaled labels
-//   solver      program.ts; lasso is α = 1. Other losses of elastic-net: ../general/train.ts
+//   solver      ../solvers/working-set/program.ts; lasso is α = 1. Other losses of elastic-net: ../general/train.ts
 //   warm start  the coefficients, for one λ; a path begins at its first λ, where all are 0
 import { refuse, SystemError } from '../../../base/errors.ts';
 import { partitionsFor, type World } from '../../../base/world.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import { number, type PathPoint, type ValuesOf } from '../../contract/options.ts';
-import type { RunResult } from '../../../supervisor/host.ts';
-import { bufferOf, cellsOf, run } from '../../contract/run.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { number, type PathPoint, type ValuesOf } from '../../core/options.ts';
+import type { RunResult } from '../../../engine/supervisor/host.ts';
+import { bufferOf, cellsOf, run } from '../../core/run.ts';
 import { columnPartitions } from '../shared/columns.ts';
 import { estimating } from '../shared/estimates.ts';
 import { evaluateLine, linearNumbers, spreadOfLabels, withInterval } from '../shared/numbers.ts';
-import { nothingToAudit, type Session, type TrainRequest } from '../../contract/model.ts';
+import { nothingToAudit, type Session, type TrainRequest } from '../../core/model.ts';
 import type { Solved } from './independent.ts';
-import { fact, factCells, result, resultCells, type LassoOptions } from './layout.ts';
-import { tensorAt } from '../../contract/begin.ts';
-import { checkExposure } from '../../contract/number-loss.ts';
-import { defineModel } from '../../contract/define.ts';
-import type { Learnt } from '../../contract/learnt.ts';
+import { fact, factCells, result, resultCells, type LassoOptions } from '../solvers/working-set/layout.ts';
+import { tensorAt } from '../../core/begin.ts';
+import { checkExposure } from '../../core/number-loss.ts';
+import { defineModel } from '../../core/define.ts';
+import type { Learnt } from '../../core/learnt.ts';
 import {
   elasticNetOptions,
   lambdaBy,
@@ -34,13 +34,13 @@ import {
   type LassoValues,
 } from './options.ts';
 import { balancePenalties, pathBeginsAnew } from '../shared/lambdas.ts';
-import { weightsInMemory } from '../../contract/weighing.ts';
-import { bufferBytes, type Sketched } from '../../contract/needs.ts';
-import { filedBytes, writtenBytes } from './filed.ts';
+import { weightsInMemory } from '../../core/weighing.ts';
+import { bufferBytes, type Sketched } from '../../core/needs.ts';
+import { filedBytes, writtenBytes } from '../solvers/working-set/filed.ts';
 import { refuseWeights } from '../shared/independent.ts';
-import { lassoSolve } from './program.ts';
+import { lassoSolve } from '../solvers/working-set/program.ts';
 import { canShareColumns, haveSharedColumns, solveShared } from './shared.ts';
-import { lossesNeed } from '../logistic/solve.ts';
+import { lossesNeed } from '../solvers/newton/solve.ts';
 
 const defaultTolerance = 1e-6;
 /** Maximum number of block solves per λ. */
@@ -287,7 +287,7 @@ function needs(sketched: Sketched, given: LassoValues & { loss?: string }): numb
   const isSparse = storage === 'csr';
   const known = isSparse ? 8 * rows + 12 * columns * partitions : 0;
   // Each worker that solves a fold alone needs its own lane (set of vectors).
-  // Packed columns are not counted: they use only leftover memory (layout.ts).
+  // Packed columns are not counted: they use only leftover memory (../solvers/working-set/layout.ts).
   const lanes = 1 + Math.min(threads, options.folds);
   return lanes * buffers + (isSparse ? 2 : 1) * writtenBytes(data) + 32 * rows + known;
 }

@@ -1,14 +1,14 @@
 // Options of lasso and elastic-net, and their translation for the solver.
-import { flag, integer, number, type ValuesOf } from '../../contract/options.ts';
-import { lockStepOnly, type Unused } from '../../contract/unused.ts';
-import { intervalOption } from '../../contract/number-loss.ts';
-import { weightsOption } from '../../contract/weighing.ts';
+import { flag, integer, number, type ValuesOf } from '../../core/options.ts';
+import { lockStepOnly, type Unused } from '../../core/unused.ts';
+import { intervalOption } from '../../core/number-loss.ts';
+import { weightsOption } from '../../core/weighing.ts';
 import { generalOptions, unusedOfLoss } from '../general/losses.ts';
 import { lambdaMax, pathOptions } from '../shared/lambdas.ts';
 import { standardizeOption } from '../shared/standardize.ts';
 import { independentOptions, unusedIfJoint, scheduleOption } from '../shared/independent.ts';
-import type { LassoOptions } from './layout.ts';
-import type { Samples } from '../../../data/dataset.ts';
+import type { LassoOptions } from '../solvers/working-set/layout.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
 
 /** λ as a share of λmax, if no option sets λ. */
 export const usualRatio = 0.01;

@@ -1,14 +1,14 @@
 // lasso and elastic-net for wide sparse data, with the per-column vectors split across several hosts. It uses the
-// solver for smooth losses (../logistic/solver/program.ts) with the squared loss. On one host, program.ts is faster.
-import type { Samples } from '../../../data/dataset.ts';
-import type { Session, TrainRequest } from '../../contract/model.ts';
-import { canSpread } from '../logistic/solver/layout.ts';
-import { losses } from '../logistic/losses.ts';
-import { solveLosses } from '../logistic/solve.ts';
+// solver for smooth losses (../solvers/newton/program.ts) with the squared loss. On one host, ../solvers/working-set/program.ts is faster.
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Session, TrainRequest } from '../../core/model.ts';
+import { canSpread } from '../solvers/newton/layout.ts';
+import { losses } from '../solvers/newton/losses.ts';
+import { solveLosses } from '../solvers/newton/solve.ts';
 import { firstLine, spreadOfLabels } from '../shared/numbers.ts';
 import { areShared, hostsOf, wasSpread } from '../shared/several-hosts.ts';
 import type { Solved } from './independent.ts';
-import type { LassoOptions } from './layout.ts';
+import type { LassoOptions } from '../solvers/working-set/layout.ts';
 
 /** The squared loss, expressed as Huber's loss with δ = ∞ (assembly/logistic/losses.ts). */
 const squares = { code: losses.huber, shape: Infinity };
@@ -44,7 +44,7 @@ export async function solveShared(
     ...options,
     loss: squares,
     scale,
-    // `options.passes` counts the block solves of program.ts. One block solve equals several passes of this solver.
+    // `options.passes` counts the block solves of ../solvers/working-set/program.ts. One block solve equals several passes of this solver.
     passes: 10 * options.passes,
     ...(request.from && { from: firstLine(session, request.from) }),
   });

@@ -2,12 +2,12 @@
 //
 //   objective   `formula` below
 //   gap         (objective − dual) / objective: an upper bound on the relative distance from the optimum
-//   solver      src/models/linear/logistic/solver/program.ts
+//   solver      src/models/linear/solvers/newton/program.ts
 //   warm start  weights and intercept, for one λ; a path begins at its first λ, where weights are 0
 import { linearAxes } from '../axes.ts';
 import { SystemError } from '../../../base/errors.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import { largestGap, type ValuesOf } from '../../contract/options.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { largestGap, type ValuesOf } from '../../core/options.ts';
 import { weightsFrom } from '../shared/class-weights.ts';
 import { pathBeginsAnew, type Lambdas } from '../shared/lambdas.ts';
 import { explainClass } from '../shared/explain.ts';
@@ -15,17 +15,17 @@ import { estimating } from '../shared/estimates.ts';
 import { standardizing } from '../shared/standardize.ts';
 import { unusedIfJoint, refuseWeights, solveIndependent } from '../shared/independent.ts';
 import { placeSoftmax, placeWeights, predictWith, evaluateAt } from '../mlr/predict.ts';
-import type { Session, TrainRequest } from '../../contract/model.ts';
-import { lossesNeed, solveLosses, type Solved } from './solve.ts';
-import { canSpread, fewLanes } from './solver/layout.ts';
-import { tensorAt } from '../../contract/begin.ts';
-import { requireTwoClasses } from '../../contract/labels.ts';
-import { columnFacts, defineModel } from '../../contract/define.ts';
-import type { Learnt } from '../../contract/learnt.ts';
+import type { Session, TrainRequest } from '../../core/model.ts';
+import { lossesNeed, solveLosses, type Solved } from '../solvers/newton/solve.ts';
+import { canSpread, fewLanes } from '../solvers/newton/layout.ts';
+import { tensorAt } from '../../core/begin.ts';
+import { requireTwoClasses } from '../../core/labels.ts';
+import { columnFacts, defineModel } from '../../core/define.ts';
+import type { Learnt } from '../../core/learnt.ts';
 import { logisticOptions } from './options.ts';
 import { logisticState } from '../stored.ts';
-import { lockStepOnly } from '../../contract/unused.ts';
-import { weightOf, weightsInMemory } from '../../contract/weighing.ts';
+import { lockStepOnly } from '../../core/unused.ts';
+import { weightOf, weightsInMemory } from '../../core/weighing.ts';
 
 type Values = ValuesOf<typeof logisticOptions>;
 type Request = TrainRequest<Samples, Values>;

@@ -1,6 +1,6 @@
 // The options of logistic.
-import { flag, number } from '../../contract/options.ts';
-import { weightsOption } from '../../contract/weighing.ts';
+import { flag, number } from '../../core/options.ts';
+import { weightsOption } from '../../core/weighing.ts';
 import { classWeightOptions } from '../shared/class-weights.ts';
 import { lambdaMax, pathOptions } from '../shared/lambdas.ts';
 import { standardizeOption } from '../shared/standardize.ts';

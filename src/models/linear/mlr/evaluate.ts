@@ -2,10 +2,10 @@
 // probabilities.
 //
 //   sums: Σ loss, rows with a loss, rows wrong
-import type { Samples } from '../../../data/dataset.ts';
-import type { Setup } from '../../../program/program.ts';
-import { mapOnce } from '../../map-rows.ts';
-import { call } from '../../call.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Setup } from '../../../engine/program/program.ts';
+import { mapOnce } from '../../core/parallel/map-rows.ts';
+import { call } from '../../core/parallel/call.ts';
 import { mlrShape } from './shape.ts';
 
 export type MlrEvaluateOptions = {

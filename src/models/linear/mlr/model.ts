@@ -3,48 +3,48 @@
 //   objective   `formula` below
 //   gap         (objective − dual) / objective: an upper bound on the relative distance from the optimum
 //   warm start  weights and intercepts; the batch solver then uses descent, because ascent starts from duals
-//   solvers     batch: src/models/linear/mlr/batch/program.ts      sgd: src/models/linear/mlr/sgd.ts
-//               two classes: ../logistic/solver/program.ts, by odds.ts
-//               wide sparse rows on several hosts: ../logistic/solver/program.ts, which spreads the vectors over them.
+//   solvers     batch: src/models/linear/solvers/softmax-batch/program.ts      sgd: src/models/linear/solvers/sgd/program.ts
+//               two classes: ../solvers/newton/program.ts, by odds.ts
+//               wide sparse rows on several hosts: ../solvers/newton/program.ts, which spreads the vectors over them.
 //               A single host keeps the vectors whole, in f32: that takes half the time and half the memory.
 import { linearAxes } from '../axes.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { partitionsFor, soloWorld, type World } from '../../../base/world.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import { batchBytes } from '../../../data/rows/windows.ts';
-import { largestGap, type ValuesOf } from '../../contract/options.ts';
-import type { RunResult } from '../../../supervisor/host.ts';
-import { bufferOf, run } from '../../contract/run.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { batchBytes } from '../../../engine/dataset/rows/windows.ts';
+import { largestGap, type ValuesOf } from '../../core/options.ts';
+import type { RunResult } from '../../../engine/supervisor/host.ts';
+import { bufferOf, run } from '../../core/run.ts';
 import {
   nothingToAudit,
   type Session,
   type TrainedModel,
   type TrainRequest,
-} from '../../contract/model.ts';
-import { correlatedMax, results, type MlrBatchOptions } from './batch/layout.ts';
-import { mlrBatch } from './batch/program.ts';
-import { lossesNeed, solveLosses } from '../logistic/solve.ts';
-import { canSpread, fewLanes } from '../logistic/solver/layout.ts';
+} from '../../core/model.ts';
+import { correlatedMax, results, type MlrBatchOptions } from '../solvers/softmax-batch/layout.ts';
+import { mlrBatch } from '../solvers/softmax-batch/program.ts';
+import { lossesNeed, solveLosses } from '../solvers/newton/solve.ts';
+import { canSpread, fewLanes } from '../solvers/newton/layout.ts';
 import { haveSharedVectors, oneHostFor } from '../shared/several-hosts.ts';
-import { bufferBytes } from '../../contract/needs.ts';
-import { momentBytes } from '../../moments.ts';
-import { rowsHere } from '../../rows.ts';
+import { bufferBytes } from '../../core/needs.ts';
+import { momentBytes } from '../../core/parallel/moments.ts';
+import { rowsHere } from '../../core/parallel/rows.ts';
 import { explainClass } from '../shared/explain.ts';
 import { estimating } from '../shared/estimates.ts';
 import { scaledBytes } from '../shared/scaled-rows.ts';
 import { standardizing } from '../shared/standardize.ts';
-import { tensorAt } from '../../contract/begin.ts';
-import { beginningWith, type FirstRows } from '../../contract/first-rows.ts';
-import { requireClasses, warnOfNumbers } from '../../contract/labels.ts';
-import { defineModel } from '../../contract/define.ts';
-import type { Learnt } from '../../contract/learnt.ts';
+import { tensorAt } from '../../core/begin.ts';
+import { beginningWith, type FirstRows } from '../../store/first-rows.ts';
+import { requireClasses, warnOfNumbers } from '../../core/labels.ts';
+import { defineModel } from '../../core/define.ts';
+import type { Learnt } from '../../core/learnt.ts';
 import { mlrOptions } from './options.ts';
 import { predictWith, evaluateAt, placeSoftmax, type Softmax } from './predict.ts';
 import { mlrState } from '../stored.ts';
-import { weightOf, weightsInMemory } from '../../contract/weighing.ts';
+import { weightOf, weightsInMemory } from '../../core/weighing.ts';
 import { haveOdds, halvesOf, oddsOf } from './odds.ts';
-import { planSteps } from './steps.ts';
-import { canDrift, clocksPerPass, mlrSgd, type MlrSgdOptions } from './sgd.ts';
+import { planSteps } from '../solvers/sgd/steps.ts';
+import { canDrift, clocksPerPass, mlrSgd, type MlrSgdOptions } from '../solvers/sgd/program.ts';
 import { mlrShape } from './shape.ts';
 
 type Asked = TrainRequest<Samples, ValuesOf<typeof mlrOptions>>;

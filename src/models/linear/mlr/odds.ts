@@ -1,9 +1,9 @@
 // Solves two-class mlr as logistic regression, which is faster: it has one weight u = w₂ − w₁ per column. At the
 // optimum w₁ = −w₂, so λ/2 (‖w₁‖² + ‖w₂‖²) is λ/4 ‖u‖², the penalty of logistic with λ/2. Objective and gap are equal.
-import type { Samples } from '../../../data/dataset.ts';
-import { tensorAt, type FirstWeights } from '../../contract/begin.ts';
-import type { Session, TrainedModel } from '../../contract/model.ts';
-import { isBroad } from '../logistic/solver/layout.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { tensorAt, type FirstWeights } from '../../core/begin.ts';
+import type { Session, TrainedModel } from '../../core/model.ts';
+import { isBroad } from '../solvers/newton/layout.ts';
 import { mlrShape } from './shape.ts';
 
 /** True if the solver of logistic is faster. On very wide sparse rows, mlr's dual ascent measured faster. */

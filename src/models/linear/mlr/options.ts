@@ -1,6 +1,6 @@
 // The options of mlr.
-import { choice, flag, integer, number } from '../../contract/options.ts';
-import { classWeightOption, weightsOption } from '../../contract/weighing.ts';
+import { choice, flag, integer, number } from '../../core/options.ts';
+import { classWeightOption, weightsOption } from '../../core/weighing.ts';
 import { lambdaMax } from '../shared/lambdas.ts';
 import { standardizeOption } from '../shared/standardize.ts';
 

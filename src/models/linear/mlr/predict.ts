@@ -1,12 +1,12 @@
 // Predicts and evaluates samples with softmax weights; mlr, logistic and svm all use it. Every host reads its own
 // rows, in a separate run.
 import { together } from '../../../base/together.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import type { RunResult } from '../../../supervisor/host.ts';
-import { tensorAt } from '../../contract/begin.ts';
-import type { Session, TrainedModel } from '../../contract/model.ts';
-import type { ClassPredictions } from '../../contract/predictions.ts';
-import { bufferOf, runHere, totalsOf } from '../../contract/run.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { RunResult } from '../../../engine/supervisor/host.ts';
+import { tensorAt } from '../../core/begin.ts';
+import type { Session, TrainedModel } from '../../core/model.ts';
+import type { ClassPredictions } from '../../core/predictions.ts';
+import { bufferOf, runHere, totalsOf } from '../../core/run.ts';
 import { mlrEvaluate, type MlrEvaluateOptions } from './evaluate.ts';
 import { mlrShape } from './shape.ts';
 

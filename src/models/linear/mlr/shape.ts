@@ -1,7 +1,7 @@
 // The shape of an mlr weight matrix: (d [+ 1]) × Kp f32, feature-major. Row j holds feature j's
 // weight for every class; Kp is K padded to 4; the last row, if any, is the intercept.
-import type { Samples } from '../../../data/dataset.ts';
-import { align } from '../../../memory/address.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { align } from '../../../engine/memory/address.ts';
 
 export type MlrShape = {
   readonly features: number;

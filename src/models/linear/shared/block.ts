@@ -10,9 +10,9 @@
 // price is a matrix that is quadratic in the block's size.
 //
 // The caller owns the memory: g and u are read and written, and `work` must have `blockBytes` bytes.
-import type { Context } from '../../../program/program.ts';
-import { align } from '../../../memory/address.ts';
-import { call } from '../../call.ts';
+import type { Context } from '../../../engine/program/program.ts';
+import { align } from '../../../engine/memory/address.ts';
+import { call } from '../../core/parallel/call.ts';
 
 type Tools = Pick<Context<unknown>, 'kernels' | 'poll'>;
 

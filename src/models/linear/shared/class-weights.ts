@@ -1,7 +1,7 @@
 // Weights of rows by their class.
 import { SystemError } from '../../../base/errors.ts';
-import { number, type ValuesOf } from '../../contract/options.ts';
-import { classWeightOption } from '../../contract/weighing.ts';
+import { number, type ValuesOf } from '../../core/options.ts';
+import { classWeightOption } from '../../core/weighing.ts';
 
 export const classWeightOptions = {
   ...classWeightOption,

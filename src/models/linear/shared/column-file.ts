@@ -5,12 +5,12 @@
 //   room     a thread's buffer for the columns it has read, back to back: kernels see them as columns 0, 1, …
 import { assert } from '../../../base/assert.ts';
 import { rangeOf } from '../../../base/ranges.ts';
-import type { SampleFile, Samples } from '../../../data/dataset.ts';
-import { cutSamples } from '../../../data/rows/cut.ts';
-import { withSpill } from '../../../data/spill/file.ts';
-import { align, readInteger } from '../../../memory/address.ts';
-import type { Arena } from '../../../memory/arena.ts';
-import type { Context } from '../../../program/program.ts';
+import type { SampleFile, Samples } from '../../../engine/dataset/dataset.ts';
+import { cutSamples } from '../../../engine/dataset/rows/cut.ts';
+import { withSpill } from '../../../engine/dataset/spill/file.ts';
+import { align, readInteger } from '../../../engine/memory/address.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import type { Context } from '../../../engine/program/program.ts';
 
 /** Memory of one thread for columns that it reads from a file. */
 export type Room = {

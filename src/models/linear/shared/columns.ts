@@ -4,11 +4,11 @@
 // are the columns (column-file.ts).
 import { assert } from '../../../base/assert.ts';
 import { limits } from '../../../base/limits.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import type { Context } from '../../../program/program.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Context } from '../../../engine/program/program.ts';
 import type { Range } from '../../../base/ranges.ts';
-import { openRows, storageCode } from '../../rows.ts';
-import { align, readInteger } from '../../../memory/address.ts';
+import { openRows, storageCode } from '../../core/parallel/rows.ts';
+import { align, readInteger } from '../../../engine/memory/address.ts';
 import {
   readListed,
   readNext,
@@ -16,7 +16,7 @@ import {
   type Columns,
   type FiledColumns,
 } from './column-file.ts';
-import { call } from '../../call.ts';
+import { call } from '../../core/parallel/call.ts';
 
 type Tools = Pick<Context<unknown>, 'arena' | 'kernels' | 'scratch' | 'poll'>;
 

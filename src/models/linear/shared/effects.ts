@@ -1,7 +1,7 @@
 // How each column of a linear model affects the score: for a typical change of the column, and for each of its values.
 import { lastItem } from '../../../base/assert.ts';
-import type { FeatureColumn } from '../../../data/table/schema.ts';
-import { normalWidth } from '../../../judging/margins.ts';
+import type { FeatureColumn } from '../../../engine/dataset/schema.ts';
+import { normalWidth } from '../../metrics/margins.ts';
 import type { Effects, Point } from '../../explain/explanation.ts';
 import { formatChange, valueText, wordTexts, type Field } from '../../explain/fields.ts';
 import { momentsOf, puts, type Moments, type Opened } from './lines.ts';

@@ -1,16 +1,16 @@
 // Statistics that the training of a linear model saves for explanations: the standard error of each weight, and the
 // mean prediction.
 import { together } from '../../../base/together.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import type { NumberLoss } from '../../../judging/losses.ts';
-import type { Learnt, Train } from '../../contract/learnt.ts';
-import type { Session } from '../../contract/model.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { NumberLoss } from '../../metrics/losses.ts';
+import type { Learnt, Train } from '../../core/learnt.ts';
+import type { Session } from '../../core/model.ts';
 import { fieldsOf, type Estimate } from '../../explain/fields.ts';
-import { visitSome } from '../../contract/some-rows.ts';
-import { rowsHere } from '../../rows.ts';
+import { visitSome } from '../../core/some-rows.ts';
+import { rowsHere } from '../../core/parallel/rows.ts';
 import { shownAs } from '../../explain/units.ts';
 import { explained, lineOfNumber, linesOfClasses, scoresOf, type Lines } from './lines.ts';
-import { countWeights, weightOf } from '../../contract/weighing.ts';
+import { countWeights, weightOf } from '../../core/weighing.ts';
 import {
   addMoments,
   covariancesOf,

@@ -1,11 +1,11 @@
 // Explains linear models: the effect of a change of a column on the score, in the units of the file.
-import type { Samples } from '../../../data/dataset.ts';
-import { tensorAt } from '../../contract/begin.ts';
-import type { Session, TrainedModel } from '../../contract/model.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { tensorAt } from '../../core/begin.ts';
+import type { Session, TrainedModel } from '../../core/model.ts';
 import type { Explainer, Weighed } from '../../explain/explanation.ts';
 import { fieldsOf, type ColumnFacts, type Field } from '../../explain/fields.ts';
 import { factorsBetween } from '../../explain/odds.ts';
-import { seenOf } from '../../contract/seen.ts';
+import { seenOf } from '../../core/seen.ts';
 import { curveOf, effectsOf } from './effects.ts';
 import {
   explained,

@@ -1,10 +1,10 @@
 // Finds the columns whose values are far from 0 compared with their spread, as the latitudes of one town are. Such a
 // column is almost parallel to the intercept, so their steps undo each other. A few rows are enough to find it.
 import { together } from '../../../base/together.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import type { Session } from '../../contract/model.ts';
-import { visitSome, type SomeRow } from '../../contract/some-rows.ts';
-import { momentsOf } from '../../moments.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Session } from '../../core/model.ts';
+import { visitSome, type SomeRow } from '../../core/some-rows.ts';
+import { momentsOf } from '../../core/parallel/moments.ts';
 
 const sampleRows = 32;
 /** The range of that many normal values, in standard deviations. */

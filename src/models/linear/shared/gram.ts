@@ -11,12 +11,12 @@
 //   gramRows       by row of G    adds these partitions
 //
 // Only the new part of G is computed: a column keeps its slot until all slots are cleared.
-import { align, readAddress } from '../../../memory/address.ts';
-import type { Arena } from '../../../memory/arena.ts';
-import { gramDenseBytes, gramSumsBytes } from '../../../memory/products.ts';
-import type { Context } from '../../../program/program.ts';
+import { align, readAddress } from '../../../engine/memory/address.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import { gramDenseBytes, gramSumsBytes } from '../../core/work-sizes.ts';
+import type { Context } from '../../../engine/program/program.ts';
 import type { Range } from '../../../base/ranges.ts';
-import { call } from '../../call.ts';
+import { call } from '../../core/parallel/call.ts';
 import { readListed, type Columns, type FiledColumns } from './column-file.ts';
 
 type Tools = Pick<Context<unknown>, 'arena' | 'kernels' | 'poll' | 'scratch'>;

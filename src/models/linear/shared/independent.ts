@@ -2,7 +2,7 @@
 // place of the model's own solver. No other model uses that program.
 import { SystemError } from '../../../base/errors.ts';
 import { partitionsFor } from '../../../base/world.ts';
-import type { Samples } from '../../../data/dataset.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
 import {
   choice,
   flag,
@@ -11,12 +11,12 @@ import {
   type Metrics,
   type PathPoint,
   type ValuesOf,
-} from '../../contract/options.ts';
-import type { RunResult } from '../../../supervisor/host.ts';
-import { bufferOf, cellsOf, run } from '../../contract/run.ts';
-import { auditMetrics, type Session, type TrainRequest } from '../../contract/model.ts';
-import { path, results, type PhaseSchedule, type PhasesOptions } from '../independent/layout.ts';
-import { linearPhases } from '../independent/program.ts';
+} from '../../core/options.ts';
+import type { RunResult } from '../../../engine/supervisor/host.ts';
+import { bufferOf, cellsOf, run } from '../../core/run.ts';
+import { auditMetrics, type Session, type TrainRequest } from '../../core/model.ts';
+import { path, results, type PhaseSchedule, type PhasesOptions } from '../solvers/scheduled-cd/layout.ts';
+import { linearPhases } from '../solvers/scheduled-cd/program.ts';
 
 export const scheduleOption = {
   schedule: choice(

@@ -1,12 +1,12 @@
 // Prediction intervals for linear regression models, from the errors on held-out rows (split conformal prediction,
 // Lei et al. 2018). For counts and amounts, each error is divided by its expected spread, which grows with the mean.
 import { sortWeighted, type OrderStatistics } from '../../../base/weighted-quantile.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import { crossSplits, holdBack } from '../../../judging/splits.ts';
-import { checkInterval } from '../../contract/number-loss.ts';
-import type { Learnt, Train } from '../../contract/learnt.ts';
-import type { Session, TrainRequest } from '../../contract/model.ts';
-import { countWeights } from '../../contract/weighing.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { crossSplits, holdBack } from '../../metrics/splits.ts';
+import { checkInterval } from '../../core/number-loss.ts';
+import type { Learnt, Train } from '../../core/learnt.ts';
+import type { Session, TrainRequest } from '../../core/model.ts';
+import { countWeights } from '../../core/weighing.ts';
 import { spreadAt, type LineInterval } from '../one-row.ts';
 import { checkParts, tryPart } from './parts.ts';
 

@@ -1,6 +1,6 @@
 // For explanations: the scores of a linear model, and how they move when cells of typical rows are changed.
-import { isLogarithmic, type NumberLoss } from '../../../judging/losses.ts';
-import type { Session } from '../../contract/model.ts';
+import { isLogarithmic, type NumberLoss } from '../../metrics/losses.ts';
+import type { Session } from '../../core/model.ts';
 import type { Unit } from '../../explain/explanation.ts';
 import type { ColumnFacts, Estimate, Field, Seen } from '../../explain/fields.ts';
 import { factorsOver, oddsOf } from '../../explain/odds.ts';

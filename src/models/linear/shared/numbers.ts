@@ -1,15 +1,15 @@
 // Shared by all linear regression models: x·w + b, its errors, and the saved model.
 import { together } from '../../../base/together.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import type { NumberLoss } from '../../../judging/losses.ts';
-import { tensorAt, type FirstWeights } from '../../contract/begin.ts';
-import type { Learnt, Train } from '../../contract/learnt.ts';
-import type { Session, TrainedModel } from '../../contract/model.ts';
-import type { Metrics } from '../../contract/options.ts';
-import type { NumberPredictions } from '../../contract/predictions.ts';
-import { cellsOf, runHere, totalsOf } from '../../contract/run.ts';
-import { exposuresOf } from '../../contract/row-columns.ts';
-import { rowsHere } from '../../rows.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { NumberLoss } from '../../metrics/losses.ts';
+import { tensorAt, type FirstWeights } from '../../core/begin.ts';
+import type { Learnt, Train } from '../../core/learnt.ts';
+import type { Session, TrainedModel } from '../../core/model.ts';
+import type { Metrics } from '../../core/options.ts';
+import type { NumberPredictions } from '../../core/predictions.ts';
+import { cellsOf, runHere, totalsOf } from '../../core/run.ts';
+import { exposuresOf } from '../../core/row-columns.ts';
+import { rowsHere } from '../../core/parallel/rows.ts';
 import { endsAround, predictedBy, type LineInterval } from '../one-row.ts';
 import type { Explainer } from '../../explain/explanation.ts';
 import { linearAxes } from '../axes.ts';

@@ -1,9 +1,9 @@
 // Stopping rule of the robust losses, hinge and Huber. Their solvers stop at a gap relative to the objective. One wild
 // label can make up nearly all of the objective, and any weights would then be within the tolerance.
 import { together } from '../../../base/together.ts';
-import type { Samples } from '../../../data/dataset.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { viewLabels } from '../../../data/exact-labels.ts';
-import type { Session } from '../../contract/model.ts';
+import type { Session } from '../../core/model.ts';
 
 /** The distance of a label from the median counts as ordinary up to this many scales. */
 const ORDINARY_SCALES = 30;

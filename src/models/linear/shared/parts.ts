@@ -1,13 +1,13 @@
 // Trains a linear regression model on a part of the rows and predicts the held-out rest. Used for intervals and to
 // choose λ.
 import { SystemError } from '../../../base/errors.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import type { Split } from '../../../judging/splits.ts';
-import type { Train } from '../../contract/learnt.ts';
-import { truthOf } from '../../contract/evaluate.ts';
-import type { Session, TrainRequest } from '../../contract/model.ts';
-import type { NumberPredictions } from '../../contract/predictions.ts';
-import { takeSamples } from '../../subset.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Split } from '../../metrics/splits.ts';
+import type { Train } from '../../core/learnt.ts';
+import { truthOf } from '../../core/evaluate.ts';
+import type { Session, TrainRequest } from '../../core/model.ts';
+import type { NumberPredictions } from '../../core/predictions.ts';
+import { takeSamples } from '../../core/subset.ts';
 import { numbersHere } from './numbers.ts';
 
 /** @throws ERR_CONFIG unless all rows are in the memory of this host */

@@ -1,6 +1,6 @@
 // Results of a run, as rows of named numbers in a buffer. The schedule writes them; the model reads them after the run.
-import type { Arena } from '../../../memory/arena.ts';
-import type { ScheduleContext } from '../../../program/program.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import type { ScheduleContext } from '../../../engine/program/program.ts';
 
 type Host = { readonly arena: Pick<Arena, 'f64'> };
 type Run = { readonly plan: { readonly buffers: Readonly<Record<string, number>> } };

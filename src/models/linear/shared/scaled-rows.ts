@@ -4,13 +4,13 @@
 //   small data, bytes  copied
 //   large data         borrowed: converted in place, and restored when the training ends, however it ends. That takes
 //                      2 bits a value (assembly/linear/standardize.ts). A block that they cannot restore is copied.
-import type { SampleBlock, Samples } from '../../../data/dataset.ts';
-import { align } from '../../../memory/address.ts';
-import { defineProgram, type Context, type PartitionWork } from '../../../program/program.ts';
-import { call } from '../../call.ts';
-import type { Session } from '../../contract/model.ts';
-import { entriesOf, runHere } from '../../contract/run.ts';
-import { storageCode } from '../../rows.ts';
+import type { SampleBlock, Samples } from '../../../engine/dataset/dataset.ts';
+import { align } from '../../../engine/memory/address.ts';
+import { defineProgram, type Context, type PartitionWork } from '../../../engine/program/program.ts';
+import { call } from '../../core/parallel/call.ts';
+import type { Session } from '../../core/model.ts';
+import { entriesOf, runHere } from '../../core/run.ts';
+import { storageCode } from '../../core/parallel/rows.ts';
 
 /** Values per kernel call: about a millisecond of work. */
 const chunkValues = 1 << 19;

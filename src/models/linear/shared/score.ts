@@ -2,8 +2,8 @@
 // its own rows.
 //
 //   { weights: columns × f32, intercept } ─▶ scores: rows × f64      sums: Σ (y − s)², Σ y, Σ y²
-import { mapOnce } from '../../map-rows.ts';
-import { call } from '../../call.ts';
+import { mapOnce } from '../../core/parallel/map-rows.ts';
+import { call } from '../../core/parallel/call.ts';
 
 export type LinearScoreOptions = {
   /** Byte offset of the weights in the shared memory. */

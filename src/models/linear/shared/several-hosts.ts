@@ -1,9 +1,9 @@
 // Decides whether the per-column vectors are spread over the hosts (spread.ts). Spreading suits wide sparse rows.
 // Columns with large values, such as raw counts or standardized rare columns, need other solvers.
 import { together } from '../../../base/together.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import type { Session } from '../../contract/model.ts';
-import { canSpread, large } from '../logistic/solver/layout.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Session } from '../../core/model.ts';
+import { canSpread, large } from '../solvers/newton/layout.ts';
 import { ownPieces } from './spread.ts';
 
 /** Number of hosts that train, or that wrote the checkpoint which the job resumes. */
@@ -21,7 +21,7 @@ const entriesMax = 12;
 /** From this many columns on, full-length vectors take more than 100 MB on each host. */
 export const columnsMin = 1 << 20;
 /**
- * Up to this many rows, the solution fits into a block (../logistic/solver/block.ts): L1 selects no more columns than
+ * Up to this many rows, the solution fits into a block (../solvers/newton/block.ts): L1 selects no more columns than
  * there are rows.
  */
 const rowsMax = 3072;

@@ -3,9 +3,9 @@
 //   mark    a bitmap of the columns that a partition's rows use ──▶ all hosts
 //   share   each column gets an owner among the partitions that use it; column counts by owner ──▶ all hosts
 import type { Range } from '../../../base/ranges.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import type { PushContext, Setup } from '../../../program/program.ts';
-import { call } from '../../call.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { PushContext, Setup } from '../../../engine/program/program.ts';
+import { call } from '../../core/parallel/call.ts';
 
 /** The context of a push, whatever its program is. */
 export type Push = Pick<

@@ -1,5 +1,5 @@
 // Vectors over the columns of wide sparse rows, spread over the hosts. A column belongs to one of the partitions
-// whose rows have it, so that columns of few rows hardly travel. Pieces of a partition (src/memory/pieces.ts):
+// whose rows have it, so that columns of few rows hardly travel. Pieces of a partition (src/engine/memory/pieces.ts):
 //
 //   owned    all vectors, for the columns that belong to the partition
 //   seen     one vector, for all columns of the partition's rows, sorted by owner; the intercept is last
@@ -15,7 +15,7 @@
 //
 // Two hosts exchange only the columns that both use. Sums have the same bits on any number of hosts and threads.
 import { partOf } from '../../../base/ranges.ts';
-import type { Samples } from '../../../data/dataset.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { countOf, givenFrom, startOf, type Push } from './share-columns.ts';
 import { isInTurn, type Place, type Turn } from './steps.ts';
 

@@ -6,7 +6,7 @@
 // g_i and h_i are the first and the second derivative of a row's loss by its score, both times its weight. With
 // several classes, each class is compared with all others. A penalty shrinks the weights; the errors do not include
 // this bias.
-import { isLogarithmic, lossOfNumber, type NumberLoss } from '../../../judging/losses.ts';
+import { isLogarithmic, lossOfNumber, type NumberLoss } from '../../metrics/losses.ts';
 import { shownAs } from '../../explain/units.ts';
 
 /** Derivatives of a row's loss by its score. */

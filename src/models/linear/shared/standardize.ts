@@ -5,13 +5,13 @@
 //            Constant columns get the weight 0. Categories and words are not scaled: the penalty would then hardly
 //            restrain the weights of rare ones. A warm start keeps the factors of its model, and so its penalty.
 //   shift    The centre of a column that is far from 0, if the model has an intercept. It does not move the optimum.
-import type { Samples } from '../../../data/dataset.ts';
-import { align } from '../../../memory/address.ts';
-import type { Arena } from '../../../memory/arena.ts';
-import type { Learnt, Train } from '../../contract/learnt.ts';
-import type { Session, TrainedModel, TrainRequest } from '../../contract/model.ts';
-import { alikeFlag } from '../../contract/options.ts';
-import { columnScales, measuredColumns, spreadOf } from '../../moments.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { align } from '../../../engine/memory/address.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import type { Learnt, Train } from '../../core/learnt.ts';
+import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
+import { alikeFlag } from '../../core/options.ts';
+import { columnScales, measuredColumns, spreadOf } from '../../core/parallel/moments.ts';
 import { findFarColumns } from './far-columns.ts';
 import { isSmall, withScaledRows } from './scaled-rows.ts';
 

@@ -2,8 +2,8 @@
 // workers of all hosts (spread.ts). Sums go back to the scheduler.
 //
 //   ['f64_axpy', 'columns', l2, 'search', 'curved'], ['f64_dot', 'all', 'search', 'curved']
-import type { Arena } from '../../../memory/arena.ts';
-import type { Kernels } from '../../../memory/signatures.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import type { Kernels } from '../../../engine/memory/signatures.ts';
 
 /** Every n-th partition, from `first` on. */
 export type Turn = { readonly first: number; readonly every: number };

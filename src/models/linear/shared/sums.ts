@@ -1,6 +1,6 @@
 // Buffers with a part for each partition, which workers of logistic and mlr write and the scheduler reads. In `sums`
 // a part is a line of f64 cells.
-import type { Context } from '../../../program/program.ts';
+import type { Context } from '../../../engine/program/program.ts';
 
 /** Bytes of a partition's line. */
 export const sumsLine = 128;

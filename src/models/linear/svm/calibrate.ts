@@ -1,12 +1,12 @@
 // Platt scaling: turns the scores of a support vector machine into probabilities. Each fold is scored by a machine
 // trained on the other folds. Logistic regression on these scores gives the map to probabilities: p = σ(a z + b) for
 // two classes (Platt 1999), softmax(Mᵀz + m) for more.
-import type { Samples } from '../../../data/dataset.ts';
-import { tensorAt } from '../../contract/begin.ts';
-import type { Session, TrainRequest } from '../../contract/model.ts';
-import { weightOf } from '../../contract/weighing.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { tensorAt } from '../../core/begin.ts';
+import type { Session, TrainRequest } from '../../core/model.ts';
+import { weightOf } from '../../core/weighing.ts';
 import { solveMargin } from './solve.ts';
-import { heldStride, type MarginOptions } from './solver/layout.ts';
+import { heldStride, type MarginOptions } from '../solvers/dual-svm/layout.ts';
 
 type Request = Omit<TrainRequest<Samples>, 'options'> & {
   readonly options: { readonly calibrationFolds: number };

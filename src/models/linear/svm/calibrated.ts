@@ -1,6 +1,6 @@
 // Probabilities of a support vector machine: the parts that need no WebAssembly. calibrate.ts fits the map from scores
 // to probabilities.
-import type { TrainedModel } from '../../contract/model.ts';
+import type { TrainedModel } from '../../core/model.ts';
 
 /** Says why a machine has no probabilities, given its facts or its training options. Undefined if it has them. */
 export function uncalibrated(facts: TrainedModel['facts']): string | undefined {

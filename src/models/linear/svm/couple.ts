@@ -1,13 +1,13 @@
 // Makes the scores of one-vs-rest machines comparable. Each machine has its own scale, so the likeliest class need not
 // have the largest score. Softmax regression on the training rows' scores finds a map z ↦ zᵀM + m that corrects this.
 // The map is folded into the weights, W ← WM, so the model stays a plain linear one.
-import type { Samples } from '../../../data/dataset.ts';
-import type { Session, TrainRequest } from '../../contract/model.ts';
-import { weightOf } from '../../contract/weighing.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Session, TrainRequest } from '../../core/model.ts';
+import { weightOf } from '../../core/weighing.ts';
 import { learnMap } from './calibrate.ts';
 import type { Places } from '../mlr/predict.ts';
 import { scoresOf } from './scores.ts';
-import { heldStride } from './solver/layout.ts';
+import { heldStride } from '../solvers/dual-svm/layout.ts';
 
 /** Addresses of the weights, and of the map from scores to probabilities (`calibration`, 0 if there is no map). */
 type Calibrated = Omit<Places, 'width'> & { readonly calibration: number };

@@ -5,18 +5,18 @@
 //               couple.ts makes their scores comparable
 //               crammer-singer: (1/n) Σ_i c_i max_k (z_ik + [k ≠ y_i] − z_iy) + λ/2 ‖W‖²
 //   gap         (objective − dual) / objective: an upper bound on the relative distance from the optimum
-//   solver      solver/program.ts; squares.ts for the squared loss on wide sparse rows on several hosts
+//   solver      ../solvers/dual-svm/program.ts; squares.ts for the squared loss on wide sparse rows on several hosts
 //   warm start  weights and intercepts: kept until better ones are found; squares.ts starts from them
 import { SystemError } from '../../../base/errors.ts';
-import type { Samples } from '../../../data/dataset.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { linearAxes } from '../axes.ts';
-import { checkShape, tensorAt } from '../../contract/begin.ts';
+import { checkShape, tensorAt } from '../../core/begin.ts';
 import { oneHostFor } from '../shared/several-hosts.ts';
-import { defineModel } from '../../contract/define.ts';
-import type { Learnt } from '../../contract/learnt.ts';
-import { requireClasses, warnOfNumbers } from '../../contract/labels.ts';
-import type { Session, TrainRequest } from '../../contract/model.ts';
-import { largestGap, type ValuesOf } from '../../contract/options.ts';
+import { defineModel } from '../../core/define.ts';
+import type { Learnt } from '../../core/learnt.ts';
+import { requireClasses, warnOfNumbers } from '../../core/labels.ts';
+import type { Session, TrainRequest } from '../../core/model.ts';
+import { largestGap, type ValuesOf } from '../../core/options.ts';
 import { weightsFrom } from '../shared/class-weights.ts';
 import { scaledBytes } from '../shared/scaled-rows.ts';
 import { standardizing } from '../shared/standardize.ts';
@@ -29,8 +29,8 @@ import { kernelTolerance, trainKernel } from './kernel/machine.ts';
 import type { Places } from '../mlr/predict.ts';
 import { accuracyAt, explainSvm, predictSvm } from './predict.ts';
 import { defaultPasses, defaultTolerance, marginNeeds, solveMargin } from './solve.ts';
-import { lockStepOnly } from '../../contract/unused.ts';
-import { weightOf, weightsInMemory } from '../../contract/weighing.ts';
+import { lockStepOnly } from '../../core/unused.ts';
+import { weightOf, weightsInMemory } from '../../core/weighing.ts';
 
 type Request = TrainRequest<Samples, ValuesOf<typeof svmOptions>>;
 

@@ -2,14 +2,14 @@
 //
 //   objective   `formula` below; with --loss hinge max(…) itself, not its square
 //   gap         (objective − dual) / objective: an upper bound on the relative distance from the optimum
-//   solver      solver/program.ts; squares.ts for the squared loss on wide sparse rows on several hosts
+//   solver      ../solvers/dual-svm/program.ts; squares.ts for the squared loss on wide sparse rows on several hosts
 //   warm start  weights and intercept: kept as the best so far until better ones are found
 import { SystemError } from '../../../base/errors.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import { defineModel } from '../../contract/define.ts';
-import type { Learnt } from '../../contract/learnt.ts';
-import type { Session, TrainRequest } from '../../contract/model.ts';
-import { largestGap, type ValuesOf } from '../../contract/options.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { defineModel } from '../../core/define.ts';
+import type { Learnt } from '../../core/learnt.ts';
+import type { Session, TrainRequest } from '../../core/model.ts';
+import { largestGap, type ValuesOf } from '../../core/options.ts';
 import {
   evaluateLine,
   firstLine,
@@ -23,8 +23,8 @@ import { scaledBytes } from '../shared/scaled-rows.ts';
 import { standardizing } from '../shared/standardize.ts';
 import { svrOptions } from './options.ts';
 import { defaultPasses, defaultTolerance, marginNeeds, solveMargin } from './solve.ts';
-import { lockStepOnly } from '../../contract/unused.ts';
-import { weightOf, weightsInMemory } from '../../contract/weighing.ts';
+import { lockStepOnly } from '../../core/unused.ts';
+import { weightOf, weightsInMemory } from '../../core/weighing.ts';
 import { estimateDeviation } from '../../../data/label-scaling.ts';
 import { computeOrdinaryShare } from '../shared/outlier-tolerance.ts';
 

@@ -1,7 +1,7 @@
 // The options of svm and svr.
-import { byData, choice, flag, integer, number } from '../../contract/options.ts';
-import { intervalOption } from '../../contract/number-loss.ts';
-import { weightsOption } from '../../contract/weighing.ts';
+import { byData, choice, flag, integer, number } from '../../core/options.ts';
+import { intervalOption } from '../../core/number-loss.ts';
+import { weightsOption } from '../../core/weighing.ts';
 import { classWeightOptions } from '../shared/class-weights.ts';
 import { lambdaMax } from '../shared/lambdas.ts';
 import { standardizeOption } from '../shared/standardize.ts';

@@ -1,10 +1,10 @@
 // Predicts samples with a support vector machine: the class with the largest score wins. A calibrated
 // machine also gives probabilities (calibrate.ts).
-import type { Samples } from '../../../data/dataset.ts';
-import { tensorAt } from '../../contract/begin.ts';
-import type { Session, TrainedModel } from '../../contract/model.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { tensorAt } from '../../core/begin.ts';
+import type { Session, TrainedModel } from '../../core/model.ts';
 import { assert } from '../../../base/assert.ts';
-import { joinPredictions, type ClassPredictions } from '../../contract/predictions.ts';
+import { joinPredictions, type ClassPredictions } from '../../core/predictions.ts';
 import { isKernel, onLikeness } from './kernel/machine.ts';
 import type { Explainer } from '../../explain/explanation.ts';
 import { explainLines } from '../shared/explain.ts';

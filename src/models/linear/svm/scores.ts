@@ -1,11 +1,11 @@
 // Computes the machines' scores for each row. calibrate.ts and couple.ts use them as the features for fitting a map.
-import type { Samples } from '../../../data/dataset.ts';
-import type { Session } from '../../contract/model.ts';
-import { bufferOf, runHere } from '../../contract/run.ts';
-import { rowsHere } from '../../rows.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Session } from '../../core/model.ts';
+import { bufferOf, runHere } from '../../core/run.ts';
+import { rowsHere } from '../../core/parallel/rows.ts';
 import type { Places } from '../mlr/predict.ts';
 import { linearScore } from '../shared/score.ts';
-import { heldStride } from './solver/layout.ts';
+import { heldStride } from '../solvers/dual-svm/layout.ts';
 
 /** Scores (f32) of this host's rows by `width` machines. Returns the address of the scores of the data set's row 0. */
 export async function scoresOf(

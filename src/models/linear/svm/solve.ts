@@ -1,15 +1,15 @@
 // Runs the solver of models with a margin, and reads its results.
 import { partitionsFor, type World } from '../../../base/world.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import { leasedBytes } from '../../../data/rows/file-blocks.ts';
-import { nothingToAudit, type Session, type TrainRequest } from '../../contract/model.ts';
-import type { Learnt } from '../../contract/learnt.ts';
-import { bufferBytes, type Sketched } from '../../contract/needs.ts';
-import { bufferOf, run } from '../../contract/run.ts';
-import { momentBytes } from '../../moments.ts';
-import { blocksTogether } from './solver/ascent.ts';
-import { results, type MarginOptions } from './solver/layout.ts';
-import { marginSolve } from './solver/program.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { leasedBytes } from '../../../engine/dataset/rows/file-blocks.ts';
+import { nothingToAudit, type Session, type TrainRequest } from '../../core/model.ts';
+import type { Learnt } from '../../core/learnt.ts';
+import { bufferBytes, type Sketched } from '../../core/needs.ts';
+import { bufferOf, run } from '../../core/run.ts';
+import { momentBytes } from '../../core/parallel/moments.ts';
+import { blocksTogether } from '../solvers/dual-svm/ascent.ts';
+import { results, type MarginOptions } from '../solvers/dual-svm/layout.ts';
+import { marginSolve } from '../solvers/dual-svm/program.ts';
 import { haveSharedVectors } from '../shared/several-hosts.ts';
 
 /** A tighter tolerance changes held-out scores by only about 0.1 %, measured on a9a and on generated data. */

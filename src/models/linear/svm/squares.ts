@@ -1,17 +1,17 @@
-// Minimizes squared losses by the solver of smooth losses (../logistic/solver/program.ts), one class after the other:
+// Minimizes squared losses by the solver of smooth losses (../solvers/newton/program.ts), one class after the other:
 // for wide sparse rows, whose vectors are spread over several hosts.
 //
 // The cost of a row is its weight times the weight of its class, and 0 where a fold holds the row out.
-import type { Samples } from '../../../data/dataset.ts';
-import { truthOf } from '../../contract/evaluate.ts';
-import type { Session } from '../../contract/model.ts';
-import { balance } from '../../contract/weighing.ts';
-import { rowsHere } from '../../rows.ts';
-import { solveLosses } from '../logistic/solve.ts';
-import { losses } from '../logistic/losses.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { truthOf } from '../../core/evaluate.ts';
+import type { Session } from '../../core/model.ts';
+import { balance } from '../../core/weighing.ts';
+import { rowsHere } from '../../core/parallel/rows.ts';
+import { solveLosses } from '../solvers/newton/solve.ts';
+import { losses } from '../solvers/newton/losses.ts';
 import { scoresOf } from './scores.ts';
 import type { Asked, Own } from './solve.ts';
-import { heldStride } from './solver/layout.ts';
+import { heldStride } from '../solvers/dual-svm/layout.ts';
 
 /** The loss. `machines`: number of classes that are each learnt against the rest; absent for two classes. */
 function lossOf({ classes }: Samples, { task, epsilon }: Pick<Own, 'task' | 'epsilon'>) {

@@ -18,11 +18,11 @@
 //   buffers `lentRows`, `lentLengths`, `lentEntries`    the table plus a warm-start model's counts: sampler.ts
 //   buffer `totals`    n_k, as of the end of the last stratum; `copies`: G copies of it, one for each part
 import type { FirstTopics } from '../shared/trained-topics.ts';
-import type { Corpus } from '../../../data/dataset.ts';
+import type { Corpus } from '../../../engine/dataset/dataset.ts';
 import { SystemError } from '../../../base/errors.ts';
-import type { BufferSpec, Context, PushContext, Setup } from '../../../program/program.ts';
-import { align } from '../../../memory/address.ts';
-import { countBuffer } from '../../host-counts.ts';
+import type { BufferSpec, Context, PushContext, Setup } from '../../../engine/program/program.ts';
+import { align } from '../../../engine/memory/address.ts';
+import { countBuffer } from '../../core/parallel/host-counts.ts';
 
 export type LdaOptions = {
   readonly topics: number;

@@ -1,8 +1,8 @@
 // Measurements of lda: the joint log-likelihood, a check that no count was lost, and updates of α and β; also writes
 // the topics of documents for saving.
 import { assert } from '../../../base/assert.ts';
-import type { Context } from '../../../program/program.ts';
-import { hostOfWorker, hostParts } from '../../parts.ts';
+import type { Context } from '../../../engine/program/program.ts';
+import { hostOfWorker, hostParts } from '../../core/parallel/parts.ts';
 import {
   corpusOf,
   ldaShape,
@@ -20,7 +20,7 @@ import {
 } from './layout.ts';
 import { documentsOf } from './windows.ts';
 import { openBlock } from './words.ts';
-import { call } from '../../call.ts';
+import { call } from '../../core/parallel/call.ts';
 
 /** Minimum α of a topic, so that a topic without tokens can gain some again. */
 const alphaMin = 1e-6;

@@ -10,23 +10,23 @@
 import { SystemError } from '../../../base/errors.ts';
 import { together } from '../../../base/together.ts';
 import { partitionsFor } from '../../../base/world.ts';
-import type { Corpus } from '../../../data/dataset.ts';
-import { bytesOf } from '../../../data/tensors.ts';
-import { arenaEnd } from '../../../memory/layout.ts';
-import { defineModel } from '../../contract/define.ts';
-import type { Learnt } from '../../contract/learnt.ts';
-import type { PageRequest } from '../../contract/listings.ts';
+import type { Corpus } from '../../../engine/dataset/dataset.ts';
+import { bytesOf } from '../../store/tensors.ts';
+import { arenaEnd } from '../../../engine/memory/layout.ts';
+import { defineModel } from '../../core/define.ts';
+import type { Learnt } from '../../core/learnt.ts';
+import type { PageRequest } from '../../core/listings.ts';
 import {
   auditMetrics,
   type Session,
   type Tensor,
   type TrainedModel,
-} from '../../contract/model.ts';
-import type { Metrics, Tried } from '../../contract/options.ts';
-import type { Predictions } from '../../contract/predictions.ts';
-import { bufferOf, hasEndedEarly, run } from '../../contract/run.ts';
-import { lockStepOnly } from '../../contract/unused.ts';
-import { isShared, isSpread } from '../../contract/windows.ts';
+} from '../../core/model.ts';
+import type { Metrics, Tried } from '../../core/options.ts';
+import type { Predictions } from '../../core/predictions.ts';
+import { bufferOf, hasEndedEarly, run } from '../../core/run.ts';
+import { lockStepOnly } from '../../core/unused.ts';
+import { isShared, isSpread } from '../../store/windows.ts';
 import { coherence } from '../shared/coherence.ts';
 import { countNames } from '../shared/filed-counts.ts';
 import { addSavedCounts, firstTopicsOf } from '../shared/first-topics.ts';
@@ -187,7 +187,7 @@ async function wholeOf(
   isRead: (name: string) => boolean = () => true,
 ): Promise<TrainedModel> {
   if (session.world.size === 1 || !isSpread(trained)) return trained;
-  const { onAllHosts } = await import('../../contract/exchange.ts');
+  const { onAllHosts } = await import('../../core/exchange.ts');
   return onAllHosts(session, trained, isRead);
 }
 

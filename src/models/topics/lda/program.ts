@@ -18,11 +18,11 @@
 // `documents` has part p's documents, window after window; piece p of `docTopics` has the topics of their tokens.
 import { assert } from '../../../base/assert.ts';
 import { createPrng } from '../../../base/prng.ts';
-import { walkPasses } from '../../../program/passes.ts';
-import type { Parts, Spread } from '../../../program/pass-state.ts';
-import { defineProgram, type Context } from '../../../program/program.ts';
-import { ranges } from '../../../schedule/rotation.ts';
-import { addCounts, openCounts, sumCounts } from '../../host-counts.ts';
+import { walkPasses } from '../../../engine/program/passes.ts';
+import type { Parts, Spread } from '../../../engine/program/pass-state.ts';
+import { defineProgram, type Context } from '../../../engine/program/program.ts';
+import { ranges } from '../../../engine/scheduler/rotation.ts';
+import { addCounts, openCounts, sumCounts } from '../../core/parallel/host-counts.ts';
 import {
   blockConflict,
   inFlight,
@@ -34,7 +34,7 @@ import {
   type Run,
   type Scheduler as Scheduling,
   type Walk as Walking,
-} from '../../parts.ts';
+} from '../../core/parallel/parts.ts';
 import {
   blockStart,
   corpusOf,

@@ -4,9 +4,9 @@
 //   exact   assembly/lda/sample.ts      draws from the exact conditional; the time grows with the document's topics
 //   mh      assembly/lda/proposals.ts   Metropolis-Hastings; the time is the same for all documents
 import { assert } from '../../../base/assert.ts';
-import { align, readAddress, writeAddress } from '../../../memory/address.ts';
-import type { Kernels } from '../../../memory/signatures.ts';
-import type { Context } from '../../../program/program.ts';
+import { align, readAddress, writeAddress } from '../../../engine/memory/address.ts';
+import type { Kernels } from '../../../engine/memory/signatures.ts';
+import type { Context } from '../../../engine/program/program.ts';
 import type { Range } from '../../../base/ranges.ts';
 import type { FirstTopics } from '../shared/trained-topics.ts';
 import {
@@ -20,7 +20,7 @@ import {
   type LdaShape,
   type SamplerName,
 } from './layout.ts';
-import { call } from '../../call.ts';
+import { call } from '../../core/parallel/call.ts';
 import { tableOf, type Table } from './words.ts';
 
 /** Bytes reserved for the plan in scratch. The arrays that it points to follow it. */

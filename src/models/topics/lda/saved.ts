@@ -1,11 +1,11 @@
 // Opens saved topics of lda and medlda, whose tensors are counts.
 import { SystemError } from '../../../base/errors.ts';
-import type { ListingRequest, TopicsListing } from '../../contract/listings.ts';
-import type { Corpus } from '../../../data/dataset.ts';
-import type { Arena } from '../../../memory/arena.ts';
-import { unhurried } from '../../../supervisor/unhurried.ts';
-import type { Session, Tensor, TrainedModel } from '../../contract/model.ts';
-import { tensorAt } from '../../contract/begin.ts';
+import type { ListingRequest, TopicsListing } from '../../core/listings.ts';
+import type { Corpus } from '../../../engine/dataset/dataset.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import { unhurried } from '../../../base/unhurried.ts';
+import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
+import { tensorAt } from '../../core/begin.ts';
 import { coherence } from '../shared/coherence.ts';
 import { openCounts } from '../shared/filed-counts.ts';
 import type { DocTopics, TopicCounts, WordTopics, FiledCounts } from '../shared/trained-topics.ts';

@@ -2,15 +2,15 @@
 // documents of its own parts.
 import type { Range } from '../../../base/ranges.ts';
 import { partitionsOf } from '../../../base/world.ts';
-import type { Corpus } from '../../../data/dataset.ts';
-import { openPieces } from '../../../memory/pieces.ts';
-import type { RunResult } from '../../../supervisor/host.ts';
-import { unhurried } from '../../../supervisor/unhurried.ts';
-import type { Session, Tensor } from '../../contract/model.ts';
-import { bufferOf } from '../../contract/run.ts';
+import type { Corpus } from '../../../engine/dataset/dataset.ts';
+import { openPieces } from '../../../engine/memory/pieces.ts';
+import type { RunResult } from '../../../engine/supervisor/host.ts';
+import { unhurried } from '../../../base/unhurried.ts';
+import type { Session, Tensor } from '../../core/model.ts';
+import { bufferOf } from '../../core/run.ts';
 import { blockStart, sizesHere, sum, sumBefore, type LdaOptions } from './layout.ts';
 import { openBlock } from './words.ts';
-import { call } from '../../call.ts';
+import { call } from '../../core/parallel/call.ts';
 
 /** Gives access to a finished run's buffers and pieces, like a program's context. `parts`: the parts on this host. */
 function memoryOf({ host: { arena, kernels }, world }: Session, run: RunResult) {

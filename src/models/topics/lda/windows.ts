@@ -14,12 +14,12 @@
 //   file   │ documents │ images of the windows of part 0 │ images of part 1 │ …
 import { SystemError } from '../../../base/errors.ts';
 import { rangeOf, type Range } from '../../../base/ranges.ts';
-import type { Corpus, CorpusBlock } from '../../../data/dataset.ts';
-import { withSpill, type Extent } from '../../../data/spill/file.ts';
-import { byteOf } from '../../../data/spill/places.ts';
-import type { Arena } from '../../../memory/arena.ts';
-import type { Context } from '../../../program/program.ts';
-import { hostOfWorker, hostParts } from '../../parts.ts';
+import type { Corpus, CorpusBlock } from '../../../engine/dataset/dataset.ts';
+import { withSpill, type Extent } from '../../../engine/dataset/spill/file.ts';
+import { byteOf } from '../../../engine/dataset/spill/places.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import type { Context } from '../../../engine/program/program.ts';
+import { hostOfWorker, hostParts } from '../../core/parallel/parts.ts';
 import {
   blockStart,
   corpusOf,
@@ -32,7 +32,7 @@ import {
   type LdaShape,
 } from './layout.ts';
 import { samplerOf } from './sampler.ts';
-import { call } from '../../call.ts';
+import { call } from '../../core/parallel/call.ts';
 
 const spillOf = (ctx: Pick<LdaContext, 'data'>) => corpusOf(ctx.data).spill;
 

@@ -8,8 +8,8 @@
 //   tokens    i32, words          N_w of each word, which stay on the home host
 //
 // A block is packed for sending (assembly/lda/travel.ts), and unpacked when it is needed.
-import type { Context, ScheduleContext } from '../../../program/program.ts';
-import { hostOfWorker, workerNear } from '../../parts.ts';
+import type { Context, ScheduleContext } from '../../../engine/program/program.ts';
+import { hostOfWorker, workerNear } from '../../core/parallel/parts.ts';
 import {
   blockStart,
   corpusOf,

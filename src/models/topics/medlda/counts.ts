@@ -1,11 +1,11 @@
 // Counts of medlda before and after the passes: builds tokens from bags of words, writes the counts for saving, and
 // computes their likelihood. On each host one worker does this for the host's documents.
 import type { Range } from '../../../base/ranges.ts';
-import type { Context } from '../../../program/program.ts';
-import type { Scheduler as Scheduling } from '../../parts.ts';
+import type { Context } from '../../../engine/program/program.ts';
+import type { Scheduler as Scheduling } from '../../core/parallel/parts.ts';
 import { corpusOf, sizesHere } from '../lda/layout.ts';
 import { resultsOf, rowBytesOf, type MedldaContext, type MedldaOptions } from './layout.ts';
-import { call } from '../../call.ts';
+import { call } from '../../core/parallel/call.ts';
 
 type Scheduler = Scheduling<MedldaOptions, number | void>;
 

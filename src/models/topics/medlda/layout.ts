@@ -17,14 +17,14 @@
 //
 // assembly/medlda/plan.ts draws the plan through which kernels find these arrays.
 import { createPrng } from '../../../base/prng.ts';
-import type { Parts } from '../../../program/pass-state.ts';
-import type { BufferSpec, Context, PushContext, Setup } from '../../../program/program.ts';
-import { countBuffer, openCounts } from '../../host-counts.ts';
+import type { Parts } from '../../../engine/program/pass-state.ts';
+import type { BufferSpec, Context, PushContext, Setup } from '../../../engine/program/program.ts';
+import { countBuffer, openCounts } from '../../core/parallel/host-counts.ts';
 import type { Range } from '../../../base/ranges.ts';
-import { ranges } from '../../../schedule/rotation.ts';
+import { ranges } from '../../../engine/scheduler/rotation.ts';
 import type { FirstTopics } from '../shared/trained-topics.ts';
 import { corpusOf, sumCells } from '../lda/layout.ts';
-import { align, writeAddress } from '../../../memory/address.ts';
+import { align, writeAddress } from '../../../engine/memory/address.ts';
 
 export type MedldaOptions = {
   readonly topics: number;

@@ -19,9 +19,9 @@ import { gridMin, sizesHere } from '../lda/layout.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { together } from '../../../base/together.ts';
 import { partitionsFor } from '../../../base/world.ts';
-import type { Corpus } from '../../../data/dataset.ts';
-import type { Metrics } from '../../contract/options.ts';
-import type { ClassPredictions } from '../../contract/predictions.ts';
+import type { Corpus } from '../../../engine/dataset/dataset.ts';
+import type { Metrics } from '../../core/options.ts';
+import type { ClassPredictions } from '../../core/predictions.ts';
 import {
   dataFacts,
   documentsOf,
@@ -30,14 +30,14 @@ import {
   readingOf,
   type TopicFacts,
 } from '../lda/saved.ts';
-import type { RunResult } from '../../../supervisor/host.ts';
-import { bufferOf, run } from '../../contract/run.ts';
+import type { RunResult } from '../../../engine/supervisor/host.ts';
+import { bufferOf, run } from '../../core/run.ts';
 import {
   auditMetrics,
   type Session,
   type Tensor,
   type TrainedModel,
-} from '../../contract/model.ts';
+} from '../../core/model.ts';
 import { borrowed } from '../shared/placed.ts';
 import { pageOf, reportTopics } from '../shared/report/report.ts';
 import { countNames } from '../shared/filed-counts.ts';
@@ -45,18 +45,18 @@ import { medldaState } from '../shared/stored.ts';
 import { heldOut, placeMixtures } from '../shared/run.ts';
 import { chains } from '../shared/unseen.ts';
 import { result, resultsOf } from './layout.ts';
-import { tensorAt } from '../../contract/begin.ts';
-import { classFacts, defineModel } from '../../contract/define.ts';
-import type { Learnt } from '../../contract/learnt.ts';
+import { tensorAt } from '../../core/begin.ts';
+import { classFacts, defineModel } from '../../core/define.ts';
+import type { Learnt } from '../../core/learnt.ts';
 import { defaultPasses, options, programOptions, type MedldaRequest } from './options.ts';
 import { medldaRotation } from './program.ts';
 import { openUpdate } from './update.ts';
 import { saidOf, setText } from './said.ts';
 import { labelsIn, labelsOf, placeSets, scoreSets } from './sets.ts';
-import { truthOf } from '../../contract/evaluate.ts';
-import { lockStepOnly } from '../../contract/unused.ts';
-import { call } from '../../call.ts';
-import { takePart } from '../../subset.ts';
+import { truthOf } from '../../core/evaluate.ts';
+import { lockStepOnly } from '../../core/unused.ts';
+import { call } from '../../core/parallel/call.ts';
+import { takePart } from '../../core/subset.ts';
 
 /** `samples`: number of averaged passes. */
 type MedldaFacts = TopicFacts & {

@@ -1,7 +1,7 @@
 // The options of medlda, and the program's options that follow from them.
-import type { Corpus } from '../../../data/dataset.ts';
-import { integer, number, type ValuesOf } from '../../contract/options.ts';
-import type { TrainRequest } from '../../contract/model.ts';
+import type { Corpus } from '../../../engine/dataset/dataset.ts';
+import { integer, number, type ValuesOf } from '../../core/options.ts';
+import type { TrainRequest } from '../../core/model.ts';
 import { priorOptions } from '../lda/options.ts';
 import { pageOptions } from '../shared/report/report.ts';
 import type { MedldaOptions } from './layout.ts';

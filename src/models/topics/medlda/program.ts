@@ -13,9 +13,9 @@
 //
 // A run can resume after any pass: see keptParts.
 import { assert } from '../../../base/assert.ts';
-import { walkPasses } from '../../../program/passes.ts';
-import { defineProgram } from '../../../program/program.ts';
-import { sumCounts } from '../../host-counts.ts';
+import { walkPasses } from '../../../engine/program/passes.ts';
+import { defineProgram } from '../../../engine/program/program.ts';
+import { sumCounts } from '../../core/parallel/host-counts.ts';
 import {
   balanced,
   blockConflict,
@@ -29,7 +29,7 @@ import {
   type Run,
   type Scheduler as Scheduling,
   type Walk as Walking,
-} from '../../parts.ts';
+} from '../../core/parallel/parts.ts';
 import { corpusOf, sumBefore } from '../lda/layout.ts';
 import { documentsOf } from '../lda/windows.ts';
 import { cutWords, exportCounts, measureTopics } from './counts.ts';

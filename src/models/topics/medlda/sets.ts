@@ -1,10 +1,10 @@
 // Documents with several labels each. A class of such a corpus is a set of labels, "1,2". medlda learns a classifier
 // for each label, and predicts all labels with a score above 0, or the best one if there are none.
 import { together } from '../../../base/together.ts';
-import type { Corpus } from '../../../data/dataset.ts';
-import type { Arena } from '../../../memory/arena.ts';
-import type { Session } from '../../contract/model.ts';
-import type { Metrics } from '../../contract/options.ts';
+import type { Corpus } from '../../../engine/dataset/dataset.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import type { Session } from '../../core/model.ts';
+import type { Metrics } from '../../core/options.ts';
 
 const partsOf = (text: string): readonly string[] => [...new Set(text.split(','))];
 

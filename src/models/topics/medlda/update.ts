@@ -1,11 +1,11 @@
 // Warm start of medlda: the topics as in ../shared/first-topics.ts, and the class weights. New classes begin with
 // weights of 0, and absent ones keep theirs.
-import type { Corpus } from '../../../data/dataset.ts';
-import { findTensor } from '../../contract/axes.ts';
-import { growTensor } from '../../contract/extend-model.ts';
-import { keepAbsentClasses } from '../../contract/keep-absent.ts';
-import { rowsOfClasses } from '../../contract/label-values.ts';
-import type { Session, TrainedModel } from '../../contract/model.ts';
+import type { Corpus } from '../../../engine/dataset/dataset.ts';
+import { findTensor } from '../../core/axes.ts';
+import { growTensor } from '../../core/extend-model.ts';
+import { keepAbsentClasses } from '../../core/keep-absent.ts';
+import { rowsOfClasses } from '../../core/label-values.ts';
+import type { Session, TrainedModel } from '../../core/model.ts';
 import { addSavedCounts, firstTopicsOf } from '../shared/first-topics.ts';
 import { labelsIn } from './sets.ts';
 

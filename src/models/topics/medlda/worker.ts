@@ -1,9 +1,9 @@
 // The workers' side of medlda: draws topics of a block, λ of a part's documents, and η of a class.
 import { assert } from '../../../base/assert.ts';
 import type { Range } from '../../../base/ranges.ts';
-import { writeAddress } from '../../../memory/address.ts';
-import { addCounts } from '../../host-counts.ts';
-import { hostOfWorker, workerNear } from '../../parts.ts';
+import { writeAddress } from '../../../engine/memory/address.ts';
+import { addCounts } from '../../core/parallel/host-counts.ts';
+import { hostOfWorker, workerNear } from '../../core/parallel/parts.ts';
 import { blockStart, corpusOf, sumCells, sumsAt } from '../lda/layout.ts';
 import { documentsOf } from '../lda/windows.ts';
 import { countHere, documentsHere, placeHere } from './counts.ts';
@@ -19,7 +19,7 @@ import {
   tokenStart,
   type MedldaContext,
 } from './layout.ts';
-import { call } from '../../call.ts';
+import { call } from '../../core/parallel/call.ts';
 
 /** A phase's result. `count` returns the number of tokens, `sample` the changed tokens, `lambda` the lost counts. */
 export type Found = number | void;

@@ -3,8 +3,8 @@
 import { lastItem } from '../../../base/assert.ts';
 import { limits } from '../../../base/limits.ts';
 import type { Range } from '../../../base/ranges.ts';
-import { openRows, type FiledTensor } from '../../contract/filed-rows.ts';
-import type { TrainedModel } from '../../contract/model.ts';
+import { openRows, type FiledTensor } from '../../store/filed-rows.ts';
+import type { TrainedModel } from '../../core/model.ts';
 import type { TopicCounts, FiledCounts } from './trained-topics.ts';
 
 /** Names of the tensors with the topic counts of `word`, `doc` and the like. */

@@ -6,12 +6,12 @@
 // with the batch's counts: absent words keep theirs. But if the batch has each word at least as often as the model, it
 // is taken to include the earlier documents, as when an interrupted training goes on. Its counts replace the saved ones.
 import { together } from '../../../base/together.ts';
-import type { Corpus } from '../../../data/dataset.ts';
-import { placeIntegers } from '../../../memory/integer-arrays.ts';
-import type { Arena } from '../../../memory/arena.ts';
-import { findTensor } from '../../contract/axes.ts';
-import { checkShape, refuseWarmStart, tensorAt } from '../../contract/begin.ts';
-import type { Session, Tensor, TrainedModel } from '../../contract/model.ts';
+import type { Corpus } from '../../../engine/dataset/dataset.ts';
+import { placeIntegers } from '../../../engine/memory/integer-arrays.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import { findTensor } from '../../core/axes.ts';
+import { checkShape, refuseWarmStart, tensorAt } from '../../core/begin.ts';
+import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
 import { bring, stagingBytes } from '../lda/windows.ts';
 import type { FirstTopics } from './trained-topics.ts';
 

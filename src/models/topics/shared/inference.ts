@@ -5,12 +5,12 @@
 import { assert } from '../../../base/assert.ts';
 import { createPrng } from '../../../base/prng.ts';
 import { rangeOf } from '../../../base/ranges.ts';
-import type { Corpus, CorpusBlock } from '../../../data/dataset.ts';
-import { defineProgram, type PartitionWork, type PushContext } from '../../../program/program.ts';
-import { sumsBytes } from '../../contract/run.ts';
+import type { Corpus, CorpusBlock } from '../../../engine/dataset/dataset.ts';
+import { defineProgram, type PartitionWork, type PushContext } from '../../../engine/program/program.ts';
+import { sumsBytes } from '../../core/run.ts';
 import { openSampler, type Sampler } from './sampler.ts';
 import type { Sweeps } from './unseen.ts';
-import { call } from '../../call.ts';
+import { call } from '../../core/parallel/call.ts';
 
 type Documents = {
   /** Byte offset of the model's plan: see PlacedTopics. */

@@ -1,8 +1,8 @@
 // Trained topics in the arena, where kernels can read them, with the plan that assembly/topics/sampling.ts describes.
 // The supervisor places them once; threads get the address of the plan.
 import { assert } from '../../../base/assert.ts';
-import type { Context } from '../../../program/program.ts';
-import { unhurried } from '../../../supervisor/unhurried.ts';
+import type { Context } from '../../../engine/program/program.ts';
+import { unhurried } from '../../../base/unhurried.ts';
 import type { DocTopics, TopicCounts, WordTopics } from './trained-topics.ts';
 
 export type Memory = Pick<Context<unknown>, 'arena' | 'kernels'>;

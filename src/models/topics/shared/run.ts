@@ -1,11 +1,11 @@
 // Runs the program topics-read for a model's `evaluate` and `predict`. Each host processes its own documents; scores
 // and counts are added up over the hosts in rank order.
 import { together } from '../../../base/together.ts';
-import type { Corpus } from '../../../data/dataset.ts';
-import type { RunResult } from '../../../supervisor/host.ts';
-import type { Session } from '../../contract/model.ts';
-import type { Mixture, TopicPredictions } from '../../contract/predictions.ts';
-import { runHere, totalsOf } from '../../contract/run.ts';
+import type { Corpus } from '../../../engine/dataset/dataset.ts';
+import type { RunResult } from '../../../engine/supervisor/host.ts';
+import type { Session } from '../../core/model.ts';
+import type { Mixture, TopicPredictions } from '../../core/predictions.ts';
+import { runHere, totalsOf } from '../../core/run.ts';
 import type { PlacedTopics } from './placed.ts';
 import { topicsRead, type TopicsWork } from './inference.ts';
 import { sweeps as defaultSweeps, type Sweeps } from './unseen.ts';

@@ -1,5 +1,5 @@
-// Checks the saved topics of lda and medlda: see src/models/contract/stored.ts.
-import type { Stored } from '../../contract/stored-rules.ts';
+// Checks the saved topics of lda and medlda: see src/models/store/stored.ts.
+import type { Stored } from '../../store/stored-rules.ts';
 
 const countMax = 2 ** 31;
 

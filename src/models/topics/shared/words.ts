@@ -16,7 +16,7 @@ import {
   type Memory,
   type PlacedTopics,
 } from './placed.ts';
-import { call } from '../../call.ts';
+import { call } from '../../core/parallel/call.ts';
 
 /** Minimum count that a word needs for its lift to be meaningful. */
 const leastOf = (tokens: number): number => Math.max(1, Math.min(10, Math.round(tokens / 20_000)));

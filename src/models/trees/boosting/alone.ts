@@ -1,7 +1,7 @@
 // Lets a worker grow whole trees by itself: with a single kernel if possible, otherwise by running the steps of the
 // usual schedule locally. No worker waits for another, so small trees grow several times as fast.
-import type { Samples } from '../../../data/dataset.ts';
-import type { Context } from '../../../program/program.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Context } from '../../../engine/program/program.ts';
 import { roomAt } from './forest.ts';
 import { growTrees } from './grow.ts';
 import { openHistograms, placeSigns } from './histograms.ts';

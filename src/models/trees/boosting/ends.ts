@@ -2,10 +2,10 @@
 // used for early stopping. They also determine how far both ends must move outwards to reach the requested
 // coverage (conformalized quantile regression, Romano, Patterson and Candès 2019).
 import { sortWeighted } from '../../../base/weighted-quantile.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import { truthOf } from '../../contract/evaluate.ts';
-import { heldLimit, isHeldOut } from '../../contract/held-out.ts';
-import type { Session, Tensor, TrainedModel } from '../../contract/model.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { truthOf } from '../../core/evaluate.ts';
+import { heldLimit, isHeldOut } from '../../core/held-out.ts';
+import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
 import { sides, tensorOf, type End, type Interval } from '../interval.ts';
 import { numbersAt } from '../score.ts';
 import { quantileLoss, weighingLabels } from './loss.ts';

@@ -1,7 +1,7 @@
 // The trees that boosting has grown, as the tensors of a model (../stored.ts). The worker that grows a tree writes it
 // to the buffer `grown`, which has a part for each class; the schedule appends the trees of a round to the model in
 // their order.
-import type { ScheduleContext } from '../../../program/program.ts';
+import type { ScheduleContext } from '../../../engine/program/program.ts';
 import { nodeFlags } from '../stored.ts';
 import { choose, type Node } from './tree.ts';
 import { type BoostOptions, leafLimit, type Team } from './team.ts';

@@ -1,6 +1,6 @@
 // Grows some trees of a round: splits their roots and leaves, and adds the values of the leaves to the scores. Leaves
 // are split best first; all splits that are certain to be needed are made at once (tree.ts).
-import { onEveryPartition, type Shared, type Stepping } from '../../phases.ts';
+import { onEveryPartition, type Shared, type Stepping } from '../../core/parallel/phases.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { childrenOf, choicesOf, choose, newNode, type Node, valueOf } from './tree.ts';
 import { writeTree } from './forest.ts';

@@ -1,6 +1,6 @@
 // Histograms of the nodes of growing trees: adds up the workers' histograms, and searches them for splits.
-import type { Samples } from '../../../data/dataset.ts';
-import type { Arena } from '../../../memory/arena.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
 import { histogramBytes, roomOf, type Team } from './team.ts';
 import type { Node, Split, Sums } from './tree.ts';
 import type { Turn } from './worker.ts';

@@ -1,17 +1,17 @@
 // Losses of boosting, chosen by options and labels, and the conversion of scores to predictions.
 import { refuse } from '../../../base/errors.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import type { NumberLoss } from '../../../judging/losses.ts';
-import type { Arena } from '../../../memory/arena.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { NumberLoss } from '../../metrics/losses.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
 import { getResamplingWeights, limitResample, resampleRows } from '../../resample.ts';
-import { truthOf } from '../../contract/evaluate.ts';
+import { truthOf } from '../../core/evaluate.ts';
 import {
   checkExposure,
   checkTargets,
   quantilesOf,
   type lossOptions,
-} from '../../contract/number-loss.ts';
-import type { ValuesOf } from '../../contract/options.ts';
+} from '../../core/number-loss.ts';
+import type { ValuesOf } from '../../core/options.ts';
 import type { TreesFacts } from '../stored.ts';
 
 /** The kernels' codes for the losses. Formulas: assembly/trees/gradients.ts, and assembly/trees/rank.ts for ranking. */

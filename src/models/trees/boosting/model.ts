@@ -10,30 +10,30 @@
 // values of leaves. A warm start adds trees to a model.
 import { SystemError } from '../../../base/errors.ts';
 import { partitionsFor } from '../../../base/world.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import { labelsFor, requireClasses, taskOf } from '../../contract/labels.ts';
-import { defineModel } from '../../contract/define.ts';
-import { seeing } from '../../contract/seen.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { labelsFor, requireClasses, taskOf } from '../../core/labels.ts';
+import { defineModel } from '../../core/define.ts';
+import { seeing } from '../../core/seen.ts';
 import {
   classWeightOption,
   countEffectiveRows,
   countWeights,
   weightsInMemory,
   weightsOption,
-} from '../../contract/weighing.ts';
-import { isMostlyZeros } from '../../rows.ts';
+} from '../../core/weighing.ts';
+import { isMostlyZeros } from '../../core/parallel/rows.ts';
 import { binnedBytes } from '../bins.ts';
-import { findColumn } from '../../../data/rows/columns.ts';
-import { exposuresOf } from '../../contract/row-columns.ts';
+import { findColumn } from '../../../engine/dataset/rows/columns.ts';
+import { exposuresOf } from '../../core/row-columns.ts';
 import {
   joinValidation,
   stopMetric,
   stopByOption,
   validationOption,
-} from '../../contract/held-out.ts';
-import { checkShape } from '../../contract/begin.ts';
-import type { Session, TrainedModel, TrainRequest } from '../../contract/model.ts';
-import { checkInterval, intervalOption, lossOptions } from '../../contract/number-loss.ts';
+} from '../../core/held-out.ts';
+import { checkShape } from '../../core/begin.ts';
+import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
+import { checkInterval, intervalOption, lossOptions } from '../../core/number-loss.ts';
 import {
   byData,
   choice,
@@ -42,8 +42,8 @@ import {
   number,
   text,
   type ValuesOf,
-} from '../../contract/options.ts';
-import { bufferOf, cellsOf, run } from '../../contract/run.ts';
+} from '../../core/options.ts';
+import { bufferOf, cellsOf, run } from '../../core/run.ts';
 import { evaluateTrees, predictTrees } from '../predict.ts';
 import { scoresAt } from '../score.ts';
 import { openGroups } from '../groups.ts';
@@ -63,7 +63,7 @@ import {
   type Loss,
 } from './loss.ts';
 import { type BoostOptions, boostStepNs } from './team.ts';
-import { unauditedLockStep } from '../../contract/unused.ts';
+import { unauditedLockStep } from '../../core/unused.ts';
 
 /**
  * Tables with at most this many rows are easily overfitted. For them, up to three trial trainings on part of the rows

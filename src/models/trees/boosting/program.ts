@@ -1,12 +1,12 @@
 // Boosting (Friedman 2001) as a schedule: each round computes gradients and grows trees, until the loss of held-out
 // rows stops falling. All sums are of integers, so the model has the same bits on any number of threads and hosts.
-import type { Samples } from '../../../data/dataset.ts';
-import { defineProgram, type ScheduleContext, type Setup } from '../../../program/program.ts';
-import { walkPasses } from '../../../program/passes.ts';
-import { stepwise, type StepState } from '../../../program/steps.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { defineProgram, type ScheduleContext, type Setup } from '../../../engine/program/program.ts';
+import { walkPasses } from '../../../engine/program/passes.ts';
+import { stepwise, type StepState } from '../../../engine/program/steps.ts';
 import type { Range } from '../../../base/ranges.ts';
-import { ranges } from '../../../schedule/rotation.ts';
-import { onEveryPartition, type Shared, type Stepping } from '../../phases.ts';
+import { ranges } from '../../../engine/scheduler/rotation.ts';
+import { onEveryPartition, type Shared, type Stepping } from '../../core/parallel/phases.ts';
 import { openAlone, type Alone, type Trees } from './alone.ts';
 import {
   addTrees,

@@ -1,8 +1,8 @@
 // Leaf values for quantile regression: the quantile of the residuals in each leaf. Workers count the residuals in 256
 // buckets. The bucket that holds the quantile is then split into 256 buckets, and so on. Counts are integers, so
 // their sums do not depend on the workers.
-import type { Samples } from '../../../data/dataset.ts';
-import { onEveryPartition, type Shared, type Stepping } from '../../phases.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { onEveryPartition, type Shared, type Stepping } from '../../core/parallel/phases.ts';
 import { leafCells, spreadCells, type Team } from './team.ts';
 import type { Node } from './tree.ts';
 import { sumCells, type Phase } from './worker.ts';

@@ -1,8 +1,8 @@
 // Early stopping by a metric on the held-out rows, instead of by the loss (--stop-by).
-import type { Samples } from '../../../data/dataset.ts';
-import type { Context } from '../../../program/program.ts';
-import { truthOf } from '../../contract/evaluate.ts';
-import { heldLimit, isHeldOut, worthAt } from '../../contract/held-out.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Context } from '../../../engine/program/program.ts';
+import { truthOf } from '../../core/evaluate.ts';
+import { heldLimit, isHeldOut, worthAt } from '../../core/held-out.ts';
 import type { BoostOptions } from './team.ts';
 import { linkOf } from './loss.ts';
 

@@ -1,10 +1,10 @@
 // The team that grows a tree. It is either the scheduler and all workers, each with a share of the rows, or a single
 // worker with all rows and its own buffers (alone.ts).
-import type { Samples } from '../../../data/dataset.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { workersFor } from '../../../base/threads.ts';
-import { align } from '../../../memory/address.ts';
-import type { ScheduleContext, Setup } from '../../../program/program.ts';
-import type { HeldOut } from '../../contract/held-out.ts';
+import { align } from '../../../engine/memory/address.ts';
+import type { ScheduleContext, Setup } from '../../../engine/program/program.ts';
+import type { HeldOut } from '../../core/held-out.ts';
 import type { Binned } from '../bins.ts';
 import type { Groups } from '../groups.ts';
 import type { FirstTrees } from '../table.ts';

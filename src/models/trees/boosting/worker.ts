@@ -9,14 +9,14 @@
 //   spread  for quantiles: counts the residuals of each leaf in buckets
 //   settle  adds the trees to the scores, after which a worker keeps no state for the next round
 import type { Range } from '../../../base/ranges.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import type { Context, PushContext } from '../../../program/program.ts';
-import type { Shared } from '../../phases.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Context, PushContext } from '../../../engine/program/program.ts';
+import type { Shared } from '../../core/parallel/phases.ts';
 import { partitionGroups, rankBytes, rowsOfPartition } from '../groups.ts';
-import { heldLimit } from '../../contract/held-out.ts';
+import { heldLimit } from '../../core/held-out.ts';
 import { lossCode } from './loss.ts';
-import { align } from '../../../memory/address.ts';
-import { call } from '../../call.ts';
+import { align } from '../../../engine/memory/address.ts';
+import { call } from '../../core/parallel/call.ts';
 import {
   type BoostOptions,
   histogramBytes,

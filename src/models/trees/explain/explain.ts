@@ -1,5 +1,5 @@
 // Explains a model of trees by the gains of its splits, and by the number of rows in each of its nodes.
-import type { Session, TrainedModel } from '../../contract/model.ts';
+import type { Session, TrainedModel } from '../../core/model.ts';
 import type { Explainer, Point, Unit, Weighed } from '../../explain/explanation.ts';
 import {
   fieldsOf,

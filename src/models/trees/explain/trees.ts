@@ -1,8 +1,8 @@
 // The trees of a saved model for explanations: each leaf's contribution to one score, and the weight of the training
 // rows in each node.
-import type { Arena } from '../../../memory/arena.ts';
-import { tensorAt } from '../../contract/begin.ts';
-import type { TrainedModel } from '../../contract/model.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import { tensorAt } from '../../core/begin.ts';
+import type { TrainedModel } from '../../core/model.ts';
 import { treesIn, type Nodes } from '../nodes.ts';
 import type { TreesFacts } from '../stored.ts';
 

@@ -1,6 +1,6 @@
 // Bootstrap samples of weighted rows: each tree draws as many rows as the weights add up to, with probabilities in
 // proportion to the weights, so that a row of weight 2 is drawn like two rows.
-import type { Arena } from '../../../memory/arena.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
 
 export type Draws = ReturnType<typeof drawsOf>;
 

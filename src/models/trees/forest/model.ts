@@ -9,18 +9,18 @@
 // grows for all of them (several.ts), and the objective is the sum of their errors.
 import { SystemError } from '../../../base/errors.ts';
 import { partitionsFor } from '../../../base/world.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import { withTarget } from '../../../data/targets.ts';
-import { meansOf } from '../../../judging/worth.ts';
-import { labelsFor, requireClasses, taskOf } from '../../contract/labels.ts';
-import { classFacts, defineModel } from '../../contract/define.ts';
-import { seeing } from '../../contract/seen.ts';
-import type { Session, TrainedModel, TrainRequest } from '../../contract/model.ts';
-import { choice, flag, integer, number, type Metrics } from '../../contract/options.ts';
-import { bufferOf, cellsOf, run } from '../../contract/run.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { withTarget } from '../../../engine/dataset/targets.ts';
+import { meansOf } from '../../metrics/worth.ts';
+import { labelsFor, requireClasses, taskOf } from '../../core/labels.ts';
+import { classFacts, defineModel } from '../../core/define.ts';
+import { seeing } from '../../core/seen.ts';
+import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
+import { choice, flag, integer, number, type Metrics } from '../../core/options.ts';
+import { bufferOf, cellsOf, run } from '../../core/run.ts';
 import { evaluateTrees, predictTrees } from '../predict.ts';
-import { checkInterval, intervalOption } from '../../contract/number-loss.ts';
-import { classWeightOption, weightsInMemory, weightsOption } from '../../contract/weighing.ts';
+import { checkInterval, intervalOption } from '../../core/number-loss.ts';
+import { classWeightOption, weightsInMemory, weightsOption } from '../../core/weighing.ts';
 import { binnedBytes } from '../bins.ts';
 import { remapTrees } from '../remap.ts';
 import { treesState, treeTensors } from '../stored.ts';
@@ -31,8 +31,8 @@ import { resampleBags } from './out-of-bag.ts';
 import { agreeOnRoom, hasLists } from './room.ts';
 import { drawSamples } from './samples.ts';
 import { placeTargets, separateTrees, taskOfAll } from './several.ts';
-import { holding } from '../../contract/targets.ts';
-import { unauditedLockStep } from '../../contract/unused.ts';
+import { holding } from '../../core/targets.ts';
+import { unauditedLockStep } from '../../core/unused.ts';
 
 const options = {
   trees: integer('number of trees: more are never worse, but slower', {

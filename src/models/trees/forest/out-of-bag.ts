@@ -1,8 +1,8 @@
 // Out-of-bag rows of a forest with sample weights. A row of weight 3 stands for three rows, and a tree that has drawn
 // one of them may have left out the others. Without this, a heavy row would hardly ever be out of bag.
 import { createPrng } from '../../../base/prng.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import { allocateCleared, type Arena } from '../../../memory/arena.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { allocateCleared, type Arena } from '../../../engine/memory/arena.ts';
 import {
   getResamplingWeights,
   limitResample,

@@ -7,17 +7,17 @@
 import { SystemError } from '../../../base/errors.ts';
 import { createPrng } from '../../../base/prng.ts';
 import { rangeOf, type Range } from '../../../base/ranges.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import { readAddress, writeAddress } from '../../../memory/address.ts';
-import { walkPasses } from '../../../program/passes.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { readAddress, writeAddress } from '../../../engine/memory/address.ts';
+import { walkPasses } from '../../../engine/program/passes.ts';
 import {
   defineProgram,
   type PushContext,
   type ScheduleContext,
   type Setup,
-} from '../../../program/program.ts';
-import { stepwise, type StepState } from '../../../program/steps.ts';
-import type { Stepping } from '../../phases.ts';
+} from '../../../engine/program/program.ts';
+import { stepwise, type StepState } from '../../../engine/program/steps.ts';
+import type { Stepping } from '../../core/parallel/phases.ts';
 import type { Binned } from '../bins.ts';
 import { bagBytes } from '../score.ts';
 import type { FirstTrees } from '../table.ts';

@@ -2,10 +2,10 @@
 // size. So a worker grows trees in a buffer that doubles when it is full, and the whole forest gets the rest of the
 // host's memory.
 import { together } from '../../../base/together.ts';
-import type { Samples } from '../../../data/dataset.ts';
-import type { Arena } from '../../../memory/arena.ts';
-import type { Session } from '../../contract/model.ts';
-import { isMostlyZeros } from '../../rows.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import type { Session } from '../../core/model.ts';
+import { isMostlyZeros } from '../../core/parallel/rows.ts';
 import { bagBytes } from '../score.ts';
 
 /** Bytes per node, per note (each node has one), and per word: see assembly/trees/walk.ts. */

@@ -1,9 +1,9 @@
 // Samples for the intervals of a forest (../interval.ts): for each leaf the label of one out-of-bag row, drawn at
 // random from the rows that reach it. The labels of the leaf's training rows would understate the spread on new rows.
 import { createPrng } from '../../../base/prng.ts';
-import { truthOf } from '../../contract/evaluate.ts';
-import type { Session, TrainedModel } from '../../contract/model.ts';
-import { placed } from '../../contract/row-columns.ts';
+import { truthOf } from '../../core/evaluate.ts';
+import type { Session, TrainedModel } from '../../core/model.ts';
+import { placed } from '../../core/row-columns.ts';
 import { noSample, sampleFacts, sampleNodes } from '../interval.ts';
 import { eachSum, withNodes } from '../predict.ts';
 import { bagBytes } from '../score.ts';

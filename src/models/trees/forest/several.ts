@@ -1,10 +1,10 @@
 // Multi-target forests. Each tree is grown for all targets together (assembly/trees/several.ts), and is then converted
 // to one tree per target.
 import { SystemError } from '../../../base/errors.ts';
-import type { Samples, Target } from '../../../data/dataset.ts';
-import type { Arena } from '../../../memory/arena.ts';
+import type { Samples, Target } from '../../../engine/dataset/dataset.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
 import { nodeFlags, treeTensors } from '../stored.ts';
-import type { Session, Tensor } from '../../contract/model.ts';
+import type { Session, Tensor } from '../../core/model.ts';
 
 /** Targets as kernels read them. */
 export type SeveralTargets = ReturnType<typeof placeTargets>;

@@ -1,5 +1,5 @@
 // The buffers that the phases of the row-by-row solvers share. layout.ts describes their content.
-import type { BufferSpec, Setup } from '../../../../program/program.ts';
+import type { BufferSpec, Setup } from '../../../../engine/program/program.ts';
 import { sides } from '../layout.ts';
 import { commonBuffers } from '../buffers.ts';
 import { nearBuffers } from './near.ts';

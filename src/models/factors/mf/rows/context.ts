@@ -1,7 +1,7 @@
 // The state of a worker of the row-by-row solvers, and the context that their phases get. `startRowsWorker`
 // (prepare.ts) creates the state.
-import type { Room } from '../../../../data/rows/rooms.ts';
-import type { PushContext } from '../../../../program/program.ts';
+import type { Room } from '../../../../engine/dataset/rows/rooms.ts';
+import type { PushContext } from '../../../../engine/program/program.ts';
 import type { MfState } from '../context.ts';
 import type { RowsOptions, RowsShape } from './layout.ts';
 

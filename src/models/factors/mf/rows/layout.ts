@@ -6,9 +6,9 @@
 //
 // Users and items are cut into G parts each, in the order of their ids. Each part has a descriptor, called its
 // line, with the addresses of its ratings. assembly/models/mf-rows.ts calls this descriptor a part.
-import { align, readAddress } from '../../../../memory/address.ts';
-import type { Context, Setup } from '../../../../program/program.ts';
-import type { ScheduleKind } from '../../../../schedule/schedule.ts';
+import { align, readAddress } from '../../../../engine/memory/address.ts';
+import type { Context, Setup } from '../../../../engine/program/program.ts';
+import type { ScheduleKind } from '../../../../engine/scheduler/schedule.ts';
 import type { Place } from '../array-store.ts';
 import { ratingsOf, type MfOptions, type MfShape, type Side, type Sized } from '../layout.ts';
 import { sidePieces } from '../spread.ts';

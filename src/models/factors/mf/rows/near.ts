@@ -9,8 +9,8 @@
 //   near                   a piece for each host, with its copies. ccd uses it even on a single host: it holds the
 //                          current block of each row, followed by the last changes of that block
 import { rangeOf, type Range } from '../../../../base/ranges.ts';
-import type { Dataset } from '../../../../data/dataset.ts';
-import type { BufferSpec, Context, Setup } from '../../../../program/program.ts';
+import type { Dataset } from '../../../../engine/dataset/dataset.ts';
+import type { BufferSpec, Context, Setup } from '../../../../engine/program/program.ts';
 import {
   balanced,
   everywhere,
@@ -23,7 +23,7 @@ import {
   type Scheduler,
   type Shares,
   type Walk,
-} from '../../../parts.ts';
+} from '../../../core/parallel/parts.ts';
 import { choiceBytes } from '../choice-sizes.ts';
 import { otherSide, ratingsOf, sides, sizeOf, type Side } from '../layout.ts';
 import { segments } from '../prepare.ts';

@@ -1,5 +1,5 @@
 // The objective of als and ccd, from the sums of the parts and the moments of both sides.
-import { balanced, hostParts, type Scheduler, type Walk } from '../../../parts.ts';
+import { balanced, hostParts, type Scheduler, type Walk } from '../../../core/parallel/parts.ts';
 import { resultOf, type Side } from '../layout.ts';
 import { momentGroups, rowsShape, type RowsOptions } from './layout.ts';
 import { partsOfGroup } from './solve.ts';

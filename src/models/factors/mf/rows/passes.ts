@@ -1,10 +1,10 @@
 // The passes of als and ccd: see program.ts.
 import { assert } from '../../../../base/assert.ts';
 import { createPrng } from '../../../../base/prng.ts';
-import { walkPasses } from '../../../../program/passes.ts';
-import { createCosts, type Costs } from '../../../../schedule/costs.ts';
-import { createSchedule, type Schedule } from '../../../../schedule/schedule.ts';
-import { inFlight, onParts, type Scheduler, type Walk } from '../../../parts.ts';
+import { walkPasses } from '../../../../engine/program/passes.ts';
+import { createCosts, type Costs } from '../../../../engine/scheduler/costs.ts';
+import { createSchedule, type Schedule } from '../../../../engine/scheduler/schedule.ts';
+import { inFlight, onParts, type Scheduler, type Walk } from '../../../core/parallel/parts.ts';
 import { ratingsOf, resultOf, setResults, sides, sizeOf } from '../layout.ts';
 import { testError } from '../measure.ts';
 import { rowsOf, savedRows } from '../spread.ts';

@@ -9,7 +9,7 @@
 //
 // s: standard deviation of the ratings. For star ratings, about 0.6 s is noise. The constants were tuned
 // on the test errors of MovieLens 100k and of data like MovieLens 10M, so results on these are optimistic.
-import type { Ratings } from '../../../../data/dataset.ts';
+import type { Ratings } from '../../../../engine/dataset/dataset.ts';
 
 const noiseShare = 0.6;
 const fall = 0.6;

@@ -1,7 +1,7 @@
 // Prepares the ratings for the row-by-row solvers. A user part's ratings are sorted by user, and an item part's by
 // item. Parsed chunks are first sorted by user part, and then by item part.
 import { assert } from '../../../../base/assert.ts';
-import type { Context } from '../../../../program/program.ts';
+import type { Context } from '../../../../engine/program/program.ts';
 import { beginPart } from '../first-rows.ts';
 import { otherSide, ratingsOf, resultOf, sides, type Side } from '../layout.ts';
 import { segments, startWorker } from '../prepare.ts';
@@ -18,7 +18,7 @@ import {
   type Line,
   type RowsOptions,
 } from './layout.ts';
-import { call } from '../../../call.ts';
+import { call } from '../../../core/parallel/call.ts';
 import { needsOf } from './near.ts';
 import type { RowsState, RowsContext } from './context.ts';
 

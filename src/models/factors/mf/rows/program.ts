@@ -16,8 +16,8 @@
 // There are two differences from plain alternation. Steps are ω times as long as the exact ones (successive
 // over-relaxation, which still never raises the objective). With many ratings, the first passes (the pilot) use an
 // eighth of the users, and find good initial values at an eighth of the cost.
-import { defineProgram } from '../../../../program/program.ts';
-import { everywhere, onParts, phased, type Scheduler, type Walk } from '../../../parts.ts';
+import { defineProgram } from '../../../../engine/program/program.ts';
+import { everywhere, onParts, phased, type Scheduler, type Walk } from '../../../core/parallel/parts.ts';
 import { learnChoices } from '../choices.ts';
 import {
   lambdaFor,

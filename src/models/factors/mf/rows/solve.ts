@@ -1,7 +1,7 @@
 // The workers' side of a pass: each worker solves the rows of its parts.
 import { rangeOf, type Range } from '../../../../base/ranges.ts';
 import { SystemError } from '../../../../base/errors.ts';
-import { hostParts } from '../../../parts.ts';
+import { hostParts } from '../../../core/parallel/parts.ts';
 import { choiceBytes } from '../choice-sizes.ts';
 import { otherSide, ratingsOf, resultOf, sides, sizeOf, type Side } from '../layout.ts';
 import { countsOf } from '../prepare.ts';
@@ -10,7 +10,7 @@ import { lineAt, momentGroups, pilotEvery, readLine, roomBytes } from './layout.
 import { nearOf, type Near } from './near.ts';
 import { openPart } from './prepare.ts';
 import type { RowsContext } from './context.ts';
-import { call } from '../../../call.ts';
+import { call } from '../../../core/parallel/call.ts';
 
 /** Maximum number of ratings in one row, because each thread allocates the residuals of the longest row. */
 const rowRatingsMax = 7_000_000;

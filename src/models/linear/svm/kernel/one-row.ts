@@ -1,5 +1,5 @@
 // Scores of one row by a machine with a Gaussian kernel, in the caller's thread.
-import type { Tensors } from '../../../../data/tensors.ts';
+import type { Tensors } from '../../../store/tensors.ts';
 import { openLine } from '../../one-row.ts';
 
 type Facts = Parameters<typeof openLine>[0] & {

@@ -3,14 +3,14 @@
 //   turnPoints     K of the points, and L⁻¹                        once, one thread
 //   likenessRows   rows ─▶ k(x, l), or with L⁻¹ φ(x)               every row
 import { SystemError } from '../../../../base/errors.ts';
-import { align } from '../../../../memory/address.ts';
-import { gemmWorkBytes, panelBytes } from '../../../../memory/products.ts';
-import type { Samples } from '../../../../data/dataset.ts';
-import { openVisits, type Visits } from '../../../../data/rows/blocks.ts';
-import { defineProgram, type PartitionWork } from '../../../../program/program.ts';
-import { unpackBytes } from '../../../rows.ts';
-import { chunkRows, scaleRows, visitChunks, type Scaling } from '../../../points.ts';
-import { call } from '../../../call.ts';
+import { align } from '../../../../engine/memory/address.ts';
+import { gemmWorkBytes, panelBytes } from '../../../core/work-sizes.ts';
+import type { Samples } from '../../../../engine/dataset/dataset.ts';
+import { openVisits, type Visits } from '../../../../engine/dataset/rows/blocks.ts';
+import { defineProgram, type PartitionWork } from '../../../../engine/program/program.ts';
+import { unpackBytes } from '../../../core/parallel/rows.ts';
+import { chunkRows, scaleRows, visitChunks, type Scaling } from '../../../core/parallel/points.ts';
+import { call } from '../../../core/parallel/call.ts';
 
 /** Points, `count` × columns f32, scaled like the rows that are compared with them. */
 export type Points = Scaling & {

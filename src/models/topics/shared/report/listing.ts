@@ -1,13 +1,13 @@
 // Lists the topics of a saved model for `perpetuum topics`: the table, details of topics, and the page.
 import { SystemError } from '../../../../base/errors.ts';
-import type { Corpus } from '../../../../data/dataset.ts';
+import type { Corpus } from '../../../../engine/dataset/dataset.ts';
 import type {
   ListingRequest,
   TopicDetail,
   TopicsAsk,
   TopicsListing,
-} from '../../../contract/listings.ts';
-import type { Session } from '../../../contract/model.ts';
+} from '../../../core/listings.ts';
+import type { Session } from '../../../core/model.ts';
 import { entriesOf, type Memory } from '../placed.ts';
 import { hellinger } from '../similarity.ts';
 import { relevanceLambda } from '../relevance.ts';

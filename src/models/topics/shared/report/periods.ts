@@ -9,7 +9,7 @@ import {
   type Memory,
   type PlacedTopics,
 } from '../placed.ts';
-import { call } from '../../../call.ts';
+import { call } from '../../../core/parallel/call.ts';
 
 /** Consecutive periods of equal length from `first` on. */
 export type Periods = {

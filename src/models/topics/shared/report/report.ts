@@ -1,13 +1,13 @@
 // Reports topics at the end of training: the largest topics as a table, and with --page a page with all topics.
 // Words, names and dates come from the training corpus.
-import type { PageRequest, TopicRow, TopicsDone } from '../../../contract/listings.ts';
+import type { PageRequest, TopicRow, TopicsDone } from '../../../core/listings.ts';
 import { dirname, resolve } from 'node:path';
 import { toFault } from '../../../../base/errors.ts';
 import { together } from '../../../../base/together.ts';
-import { writeFailure } from '../../../../data/written/failure.ts';
-import { makeFolder, writeWhole } from '../../../../data/written/file.ts';
-import { text, type ValuesOf } from '../../../contract/options.ts';
-import type { Session } from '../../../contract/model.ts';
+import { writeFailure } from '../../../../base/files/failure.ts';
+import { makeFolder, writeWhole } from '../../../../base/files/file.ts';
+import { text, type ValuesOf } from '../../../core/options.ts';
+import type { Session } from '../../../core/model.ts';
 import type { PageData } from '../page/types.ts';
 import { pageData, type PageContent } from './page-data.ts';
 import { periodsOf, timelineOf } from './periods.ts';

@@ -1,5 +1,5 @@
 // Trained topics with the names of their words and documents.
-import type { Corpus } from '../../../../data/dataset.ts';
+import type { Corpus } from '../../../../engine/dataset/dataset.ts';
 import type { DocTopics } from '../trained-topics.ts';
 import type { PlacedTopics } from '../placed.ts';
 

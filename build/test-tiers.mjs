@@ -1,0 +1,46 @@
+// Decides which test files `npm test` runs, and in which order, from their recorded processor times.
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { root } from './setup.mjs';
+
+const path = join(root, 'test/durations.json');
+
+/** Processor seconds of each test file, child processes included. `npm run test:full -- --record` writes them. */
+const durations = JSON.parse(readFileSync(path, 'utf8'));
+
+/** Files up to this processor time are the unit tests. A new file counts as one until its time is recorded. */
+const unitSeconds = 1.5;
+
+/** Slower files that `npm test` runs too. */
+const essential = [
+  // The rules of the source tree.
+  'tidy',
+  'tidy-groups',
+  // Compatibility with releases.
+  'jobs-stored-models',
+  'jobs-stored-states',
+  'models-anywhere-recorded',
+  'apps-cli-interface',
+  'docs-types',
+];
+
+/** @throws if a name above is not that of a test file, so that a renamed file cannot drop out unnoticed */
+export function checkTiers(names) {
+  const missing = essential.filter((name) => !names.includes(name));
+  if (missing.length > 0) throw new Error(`build/test-tiers.mjs: no test file ${missing.join(', ')}`);
+}
+
+export const isQuick = (name) => (durations[name] ?? 0) <= unitSeconds || essential.includes(name);
+
+/** The longest files start first, so that all processes end at about the same time. */
+export const sortByDuration = (names) =>
+  names.toSorted((a, b) => (durations[b] ?? 0) - (durations[a] ?? 0) || (a < b ? -1 : 1));
+
+/** Merges measured times into the record, and drops files that no longer exist. */
+export function recordDurations(names, measured) {
+  const entries = names.toSorted().flatMap((name) => {
+    const seconds = measured.get(name) ?? durations[name];
+    return seconds === undefined ? [] : [[name, Number(seconds.toFixed(1))]];
+  });
+  writeFileSync(path, JSON.stringify(Object.fromEntries(entries), null, 2) + '\n');
+}

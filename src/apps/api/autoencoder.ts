@@ -1,0 +1,71 @@
+// Autoencoders: networks that compress each row to a short code of numbers.
+//
+//     const codes = await new Autoencoder({ layers: '64,8,64' }).fit(rows);
+//     await codes.transform(rows);                                                  // 8 numbers for each row
+import { assert } from '../../base/assert.ts';
+import type { Metrics } from '../../models/core/options.ts';
+import type { Predictions } from '../../models/core/predictions.ts';
+import { dnn } from '../../models/nets/dnn.ts';
+import type { FitOptions } from './estimator.ts';
+import type { Fitted, FitSummary } from './fitted.ts';
+import { patternsOf } from './fitting.ts';
+import type { Numbers } from './matrix.ts';
+import type { DnnFitOptions } from './predicting.ts';
+import { Predictor } from './predictor.ts';
+import type { AnyRow } from './rows.ts';
+import type { RowChecks } from './strict.ts';
+
+/** Copies the numbers of each row out of the host's memory. */
+function codesOf(found: Predictions): number[][] {
+  assert(found.kind === 'codes', 'an autoencoder turns rows into numbers');
+  const { columns, values } = found;
+  return Array.from({ length: values.length / columns }, (_, row) =>
+    Array.from(values.subarray(row * columns, (row + 1) * columns)),
+  );
+}
+
+/** A fitted autoencoder. It is plain data. */
+export class AutoencoderModel {
+  readonly summary: FitSummary;
+  readonly #predictor: Predictor<number[]>;
+
+  constructor(fitted: Fitted, options: FitOptions) {
+    this.summary = fitted.summary;
+    const kind = { labels: 'none', read: codesOf } as const;
+    this.#predictor = new Predictor(this, fitted, options, kind);
+  }
+
+  /** The code of every row. @throws ERR_CONFIG when X lacks columns. */
+  transform<R extends AnyRow>(X: Numbers | readonly R[]): Promise<number[][]> {
+    return this.#predictor.predict(X);
+  }
+
+  /** The code of one row, computed synchronously in the caller's thread. */
+  transformOne<R extends AnyRow>(
+    row: R | ArrayLike<number>,
+    checks: RowChecks = {},
+  ): readonly number[] {
+    return this.#predictor.oneFor(row, checks).predict(row) as readonly number[];
+  }
+
+  /** Reconstructs rows from their codes, with a number for each column. */
+  inverseTransform(codes: Numbers): Promise<number[][]> {
+    return this.#predictor.restore(codes);
+  }
+
+  /** Evaluates the reconstruction. `loss` is 0 if nothing is lost, and 0.5 if everything is. */
+  async score<R extends AnyRow>(X: Numbers | readonly R[]): Promise<Metrics> {
+    return (await this.#predictor.evaluate(X)).metrics;
+  }
+
+  /** Saves the model like `perpetuum train --out`; `load` and the command line read it. */
+  save(directory: string): Promise<void> {
+    return this.#predictor.save(directory);
+  }
+}
+
+/** Compresses each row to a few numbers, from which a network reconstructs its columns. */
+export const Autoencoder = patternsOf<DnnFitOptions, AutoencoderModel>(dnn, AutoencoderModel, {
+  task: 'autoencoder',
+});
+export type Autoencoder = InstanceType<typeof Autoencoder>;

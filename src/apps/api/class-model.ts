@@ -1,0 +1,158 @@
+// A fitted classifier: predicts many rows on threads, and one in the caller's thread.
+import { assert } from '../../base/assert.ts';
+import { configError, SystemError } from '../../base/errors.ts';
+import type { ClassReport } from '../../models/metrics/report.ts';
+import type { Metrics } from '../../models/core/options.ts';
+import type { ClassPredictions, Predictions } from '../../models/core/predictions.ts';
+import type { Explanation } from '../../models/explain/explanation.ts';
+import { uncalibrated } from '../../models/linear/svm/calibrated.ts';
+import type { FitOptions } from './estimator.ts';
+import type { ExplainOptions } from './explained.ts';
+import type { Fitted, FitSummary } from './fitted.ts';
+import type { AnyLabel, Label, LabelList } from './labels.ts';
+import type { Numbers } from './matrix.ts';
+import type { Answer, OneRow } from './one-image.ts';
+import { Predictor } from './predictor.ts';
+import type { AnyRow } from './rows.ts';
+import { inSlices } from './slices.ts';
+import { inPrograms } from './spelling.ts';
+import type { RowChecks } from './strict.ts';
+
+/** Copies the predictions of all rows out of the host's memory. */
+async function copyRows<T>(
+  found: Predictions,
+  read: (found: ClassPredictions, row: number) => T,
+): Promise<T[]> {
+  assert(found.kind === 'classes', 'the model predicts classes');
+  const all: T[] = [];
+  await inSlices(found.best.length, 1, (row) => void all.push(read(found, row)));
+  return all;
+}
+
+/** @throws ERR_CONFIG for a support vector machine that was not calibrated */
+function checkCalibrated({ model, facts }: Fitted): void {
+  const why = model === 'svm' ? uncalibrated(facts) : undefined;
+  if (why === undefined) return;
+  throw new SystemError('ERR_CONFIG', `svm predicts labels: ${inPrograms(why)}`);
+}
+
+/** A fitted classifier. It is plain data: keep it as long as you like. */
+export class ClassModel<L extends AnyLabel = Label> {
+  readonly classes: readonly L[];
+  readonly summary: FitSummary;
+  readonly #predictor: Predictor<L>;
+
+  constructor(fitted: Fitted, options: FitOptions) {
+    const { facts, summary } = fitted;
+    // Classes read from files are strings. Labels passed to the library may also be numbers or booleans.
+    const classes = (facts['labels'] ?? facts['classes']) as readonly L[];
+    this.classes = classes;
+    this.summary = summary;
+    this.#predictor = new Predictor<L>(this, fitted, options, {
+      labels: 'class',
+      read: (found) => copyRows(found, ({ best }, row) => classes[best[row]!]!),
+    });
+  }
+
+  /** Weights of the columns: d × K, row-major, for mlr; d for logistic; empty for models that are not linear. */
+  get weights(): Float32Array {
+    return this.#predictor.weights;
+  }
+
+  /** Intercepts: one for each class for mlr, a single one for logistic, none for a model without intercepts. Float64 if a column is far from zero. */
+  get intercept(): Float32Array | Float64Array {
+    const stored = this.#predictor.floats('intercept');
+    if (this.#predictor.offsets.length === 0) return stored;
+    return Float64Array.from(stored, (value, k) =>
+      this.#predictor.restoreIntercept(value, k, stored.length),
+    );
+  }
+
+  /** Names of the columns that the weights belong to: `age`, `city=Paris`. Empty after a training on rows of numbers. */
+  get columns(): readonly string[] {
+    return this.#predictor.columns;
+  }
+
+  /**
+   * The weight of a column, such as `age` or `city=Paris`, for models trained on rows as objects. `label` selects the
+   * class; the default is the last one.
+   * @throws ERR_CONFIG for an unknown column or class, and for a model that is not linear
+   */
+  weightOf(column: string, label: L | undefined = this.classes.at(-1)): number {
+    const { weights } = this;
+    if (weights.length === 0) {
+      throw configError('weightOf takes a linear model', this.#predictor.fitted.model);
+    }
+    const row = this.#predictor.placeOf(column);
+    const width = weights.length / this.columns.length;
+    const known = label === undefined ? -1 : this.classes.indexOf(label);
+    if (known < 0) throw configError(`label must be one of ${this.classes.join(', ')}`, label);
+    if (width > 1) return weights[row * width + known]!;
+    // Logistic regression stores the weights of its second class. Negate them for the first class.
+    return known === 1 ? weights[row]! : -weights[row]!;
+  }
+
+  /** The most likely label of every row. @throws ERR_CONFIG when X lacks columns. */
+  predict<R extends AnyRow>(X: Numbers | readonly R[], checks: RowChecks = {}): Promise<L[]> {
+    return this.#predictor.predict(X, checks);
+  }
+
+  /** Class probabilities of every row, in the order of `classes`. */
+  async predictProbabilities<R extends AnyRow>(
+    X: Numbers | readonly R[],
+    checks: RowChecks = {},
+  ): Promise<number[][]> {
+    checkCalibrated(this.#predictor.fitted);
+    const { length } = this.classes;
+    return this.#predictor.predictWith(X, { probabilities: true, checks }, (all) =>
+      copyRows(all, ({ probabilities = new Float32Array(0) }, row) =>
+        Array.from(probabilities.subarray(row * length, (row + 1) * length)),
+      ),
+    );
+  }
+
+  /**
+   * The most likely label of one row, computed synchronously in the caller's thread. An image model also takes the
+   * bytes, path or URL of a file, and then returns a promise.
+   */
+  predictOne<R extends OneRow>(row: R, checks: RowChecks = {}): Answer<R, L> {
+    return this.#predictor.predictOne(row, checks);
+  }
+
+  /** Class probabilities of one row, computed synchronously in the caller's thread. */
+  probabilitiesOf<R extends AnyRow>(row: R | ArrayLike<number>, checks: RowChecks = {}): number[] {
+    checkCalibrated(this.#predictor.fitted);
+    return this.#predictor.oneFor(row, checks).probabilities(row);
+  }
+
+  /**
+   * Evaluates the model on labelled rows: accuracy and log loss. For rows as objects, labels are in the column that
+   * was predicted, or in `y`. Rows without a label are left out.
+   */
+  async score<R extends AnyRow>(X: Numbers | readonly R[], y?: LabelList): Promise<Metrics> {
+    return (await this.#predictor.evaluate(X, y)).metrics;
+  }
+
+  /** Reports metrics per class and the confusion matrix, beside a baseline that predicts the most frequent label. */
+  async report<R extends AnyRow>(X: Numbers | readonly R[], y?: LabelList): Promise<ClassReport> {
+    const { report } = await this.#predictor.evaluate(X, y);
+    if (report?.kind === 'classes') return report;
+    throw configError('there must be a row with a label', 'none');
+  }
+
+  /**
+   * Explains the effect of each column on the score. With labelled rows, it also reports the accuracy that is lost
+   * without each column. @throws ERR_CONFIG if `X` is missing for a neural network or nearest neighbours
+   */
+  explain<R extends AnyRow>(
+    X?: Numbers | readonly R[],
+    asked: ExplainOptions & { readonly y?: LabelList } = {},
+  ): Promise<Explanation> {
+    return this.#predictor.explain(X, asked);
+  }
+
+  /** Saves the model like `perpetuum train --out`; `load` and the command line read it. */
+  save(directory: string): Promise<void> {
+    return this.#predictor.save(directory);
+  }
+}

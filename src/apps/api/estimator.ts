@@ -1,0 +1,113 @@
+// Training in memory: arrays in, arrays out. The supervisor runs in the caller's process, and never blocks it.
+import { assert } from '../../base/assert.ts';
+import { checkOptions } from '../../models/core/check-option.ts';
+import {
+  defaultsOf,
+  givenTo,
+  type Metrics,
+  type ModelOptions,
+  type OptionSpec,
+  type OptionTable,
+} from '../../models/core/options.ts';
+import type { Predictions } from '../../models/core/predictions.ts';
+import type { Session } from '../../models/core/model.ts';
+import type { Consistency } from '../../engine/parameter-server/freshness.ts';
+import { defaultThreads } from '../../base/threads.ts';
+import type { JobHost } from '../../engine/supervisor/host.ts';
+import { withCallbacks } from './callbacks.ts';
+import { threadsOfProgram } from './shared-hosts.ts';
+import { inPrograms } from './spelling.ts';
+import type { TableOptions } from '../../data/load/sample-options.ts';
+
+/** The common part of all fitted and loaded models. */
+type FittedModel = { readonly summary: object; save(directory: string): Promise<void> };
+
+/** Options that all models share. */
+export type FitOptions = {
+  /** Worker threads; default one per core. */
+  readonly threads?: number;
+  readonly seed?: number;
+  readonly passes?: number;
+  readonly tolerance?: number;
+  readonly consistency?: Consistency;
+  readonly staleness?: number;
+  /** A fitted or loaded model of the same kind, from which the fit continues: see docs/reference/saved-models.md. */
+  readonly warmStart?: FittedModel;
+  /** Column types, for columns whose type cannot be inferred from the rows. */
+  readonly table?: TableOptions;
+  readonly signal?: AbortSignal;
+  onProgress?(values: Metrics): void;
+  /** Called with human-readable notes, such as remarks about the data. */
+  onMessage?(text: string): void;
+};
+
+/** The options of a fit that also apply to its model's predictions. */
+export function predictionOptions({ threads, consistency }: FitOptions): FitOptions {
+  return {
+    ...(threads !== undefined && { threads }),
+    ...(consistency !== undefined && { consistency }),
+  };
+}
+
+/**
+ * Queues `body` to run on the program's threads. If the job has to wait, `data` is copied, so that the caller's later
+ * changes to its arrays do not affect it.
+ */
+export function onThreads<D, T>(
+  job: 'fit' | 'predict',
+  options: FitOptions & { readonly ownProgram?: boolean },
+  data: D,
+  body: (host: JobHost, session: Session, data: D) => Promise<T>,
+): Promise<T> {
+  const { threads = defaultThreads(), consistency, ownProgram = false } = options;
+  const wanted = { job, threads, reproducible: consistency === 'bsp', ownProgram };
+  return withCallbacks(options.signal, (signal, call) => {
+    const tell = (values: Metrics) => call(() => options.onProgress?.(values));
+    let [kept, hasBegun] = [data, false];
+    const result = threadsOfProgram.use(wanted, signal, (host) => {
+      hasBegun = true;
+      const session: Session = {
+        host,
+        byWork: options.threads === undefined,
+        world: host.world,
+        signal,
+        onProgress: (_, values) => tell(values),
+        onEvent: (event) => event.kind === 'progress' && tell(event.values),
+        warn: () => undefined,
+        say: (text) => call(() => options.onMessage?.(inPrograms(text))),
+      };
+      return body(host, session, kept);
+    });
+    if (!hasBegun) kept = copyOf(data);
+    return result;
+  });
+}
+
+function copyOf<D>(data: D): D {
+  try {
+    return structuredClone(data);
+  } catch {
+    // Proxies, such as the reactive state of UI frameworks, cannot be cloned. They are read when the job starts.
+    return data;
+  }
+}
+
+/** Options of a model: its defaults, overridden by the caller's. @throws ERR_CONFIG for an invalid value */
+export function withDefaults(specs: readonly OptionSpec[], given: ModelOptions): ModelOptions {
+  checkOptions(specs, given);
+  return { ...defaultsOf(specs), ...given };
+}
+
+/** Selects a model's options from the options of a call, and adds its defaults. @throws ERR_CONFIG */
+export function optionsOf(
+  { table, options }: { readonly table: OptionTable; readonly options: readonly OptionSpec[] },
+  settings: object,
+): ModelOptions {
+  return withDefaults(options, givenTo(table, settings));
+}
+
+/** Predicted numbers, copied out of the host. */
+export function numbersOf(predictions: Predictions): number[] {
+  assert(predictions.kind === 'numbers', 'the model predicts numbers');
+  return Array.from(predictions.values);
+}

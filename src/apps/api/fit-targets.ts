@@ -1,0 +1,84 @@
+// Fits a model to several targets at once. Targets are column names if rows are objects, or lists if rows are numbers.
+import { valueOf, type Row } from '../../models/anywhere/cells.ts';
+import { configError } from '../../base/errors.ts';
+import type { Chooser } from '../../models/auto/model.ts';
+import type { FitOptions } from './estimator.ts';
+import { fitRows, type Learner } from './fit-rows.ts';
+import type { Fitted } from './fitted.ts';
+import type { Given } from './given.ts';
+import { labelFacts, typedClasses, type LabelList } from './labels.ts';
+import type { Numbers } from './matrix.ts';
+import { isRows, type AnyRow, type ColumnOf } from './rows.ts';
+import { TargetsModel, type TargetModel } from './targets-model.ts';
+
+/** The values of each target, by its name, for rows of numbers. */
+export type TargetLists = Readonly<Record<string, LabelList>>;
+
+export type FitTargets<Model extends TargetModel> = {
+  /**
+   * Learns several columns of the rows. Rows that lack one of them are left out.
+   * @throws ERR_CONFIG for a column that does not exist, or a model that does not support several targets
+   */
+  fitTargets<R extends AnyRow, const T extends string>(
+    X: readonly R[],
+    targets: readonly ColumnOf<R, T>[],
+  ): Promise<TargetsModel<T, Model>>;
+  /** Learns several targets from rows of numbers. Each target is a list with one value per row. */
+  fitTargets<const Y extends TargetLists>(
+    X: Numbers,
+    targets: Y,
+  ): Promise<TargetsModel<keyof Y & string, Model>>;
+};
+
+/** The distinct values of each target, by name. @throws ERR_CONFIG if `targets` has the wrong form for `X` */
+function distinctIn(
+  X: Given['X'],
+  targets: readonly string[] | TargetLists,
+): ReadonlyMap<string, ReadonlySet<unknown>> {
+  const isNamed = Array.isArray(targets);
+  const names = isNamed ? (targets as readonly string[]) : Object.keys(targets);
+  if (names.length < 2) {
+    throw configError('fitTargets learns two targets or more: fit learns one', names.join());
+  }
+  if (isNamed !== isRows(X)) {
+    const rule = isNamed
+      ? 'targets of rows of numbers are lists, by their names: { price: […], rent: […] }'
+      : "targets of rows as objects are names of columns: ['price', 'rent']";
+    throw configError(rule, isNamed ? 'names' : 'lists');
+  }
+  const cellsOf = (name: string) =>
+    isNamed
+      ? (X as readonly Row[]).map((row) => valueOf(row, name))
+      : Array.from((targets as TargetLists)[name]!);
+  return new Map(names.map((name) => [name, new Set<unknown>(cellsOf(name))]));
+}
+
+/** Restores the caller's label types in each target's classes. A trained model stores all classes as strings. */
+function withLabels(fitted: Fitted, cells: ReturnType<typeof distinctIn>): Fitted {
+  type Own = { readonly name: string; readonly facts: Fitted['facts'] };
+  const targets = (fitted.facts['targets'] as readonly Own[]).map(({ name, facts }): Own => {
+    const classes = (facts['classes'] ?? fitted.facts['classes']) as readonly string[];
+    const labels = typedClasses(classes, cells.get(name) ?? []);
+    return { name, facts: { ...facts, ...labelFacts(labels) } };
+  });
+  return { ...fitted, facts: { ...fitted.facts, targets } };
+}
+
+/** `open`: makes the fitted model of one target. */
+export async function fitTargets<Model extends TargetModel>(
+  model: Learner | Chooser,
+  { X, targets }: { readonly X: Given['X']; readonly targets: readonly string[] | TargetLists },
+  {
+    options,
+    labels,
+    open,
+  }: {
+    readonly options: FitOptions;
+    readonly labels: 'class' | 'number';
+    readonly open: (own: Fitted) => Model;
+  },
+): Promise<TargetsModel<string, Model>> {
+  const cells = distinctIn(X, targets);
+  const fitted = await fitRows(model, options, { X, targets }, labels);
+  return new TargetsModel(labels === 'class' ? withLabels(fitted, cells) : fitted, open);
+}

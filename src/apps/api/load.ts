@@ -1,0 +1,96 @@
+// Loads saved models, whether a program or the command line saved them.
+//
+//     const model = await load('churn');                // a classifier or a regressor
+//     const ratings = await load('factors', Mf);        // the class says what it is
+//     const own = await load('ridge', './ridge.mjs');   // or the program
+import type { Ranged } from '../../models/anywhere/row-model.ts';
+import { SystemError } from '../../base/errors.ts';
+import { findPackageFiles } from '../../base/package-files.ts';
+import { openModel, recommendsByRows } from '../../jobs/saved-model.ts';
+import { targetsIn } from '../../models/core/targets.ts';
+import type { ClassModel } from './class-model.ts';
+import { loadingOf } from './class-of.ts';
+import * as estimators from './estimators.ts';
+import { loadFitted, type Fitted } from './fitted.ts';
+import type { AnyLabel } from './labels.ts';
+import type { Numbers } from './matrix.ts';
+import type { NumberModel, WithInterval } from './number-model.ts';
+import type { Answer, OneRow } from './one-image.ts';
+import type { AnyRow } from './rows.ts';
+import { loadProgramModel, type ProgramModel, type ProgramOrModule } from './run.ts';
+import type { RowChecks } from './strict.ts';
+import { TargetsModel, type TargetModel } from './targets-model.ts';
+
+const isProgram = (type: unknown): type is ProgramOrModule =>
+  typeof type === 'string' || (typeof type === 'object' && type !== null);
+
+/**
+ * A classifier or a regressor, whichever the folder holds. The type has the members of both, so a caller who knows
+ * the model needs no cast. `instanceof ClassModel` tells them apart at run time.
+ */
+type Predicting = (ClassModel<AnyLabel> | NumberModel) &
+  Pick<ClassModel<AnyLabel>, 'classes' | 'predictProbabilities' | 'probabilitiesOf'> & {
+    predict<R extends AnyRow>(X: Numbers | readonly R[], checks?: RowChecks): Promise<AnyLabel[]>;
+    predict<R extends AnyRow>(X: Numbers | readonly R[], checks: WithInterval): Promise<Ranged[]>;
+    predictOne<R extends OneRow>(row: R, checks?: RowChecks): Answer<R, AnyLabel>;
+    predictOne<R extends OneRow>(row: R, checks: WithInterval): Ranged;
+  };
+
+/** Opens a model but leaves large tensors on disk, since a recommendation reads only the rows of a few users. */
+const openByUser: typeof openModel = (directory, arena) =>
+  openModel(directory, arena, recommendsByRows);
+
+/** The estimator classes, keyed by the model name in model.json. */
+const kinds = new Map(
+  Object.entries(estimators).flatMap(([name, type]) => {
+    const loading = loadingOf(type);
+    return loading === undefined ? [] : [[loading.of, { ...loading, name, type }] as const];
+  }),
+);
+
+const kindOf = ({ model, facts }: Fitted) =>
+  kinds.get(`${model} ${String(facts['task'])}`) ?? kinds.get(model);
+
+/** Opens a model of several targets. @throws ERR_CONFIG unless `type` is `TargetsModel` */
+function openTargets(directory: string, fitted: Fitted, type: unknown): TargetsModel {
+  if (type !== TargetsModel) {
+    const rule = `${directory} holds ${fitted.model} of several targets`;
+    throw new SystemError('ERR_CONFIG', `${rule}: use load(…, TargetsModel)`);
+  }
+  return new TargetsModel(fitted, (own) => kindOf(own)!.open(own) as TargetModel);
+}
+
+/** An estimator class whose `fit` returns a `Model`. */
+type FitterOf<Model> = new () => { fit(...data: never): Promise<Model> };
+
+/**
+ * Reads a model that `save` or `perpetuum train --out` wrote. `type`: the class that fits such models.
+ * @throws ERR_CHECKPOINT if the directory holds no model, ERR_CONFIG if the model belongs to another class
+ */
+export function load(directory: string): Promise<Predicting>;
+export function load<Model extends object>(
+  directory: string,
+  type: FitterOf<Model>,
+): Promise<Model>;
+export function load(directory: string, type: typeof TargetsModel): Promise<TargetsModel>;
+/** Reads a model that your own program has trained. Pass the program, or its module. */
+export function load(directory: string, program: ProgramOrModule): Promise<ProgramModel>;
+export async function load(directory: string, type?: unknown): Promise<object> {
+  if (isProgram(type)) return loadProgramModel(directory, type);
+  // Checked first, so that missing package files are not reported as an error in the options.
+  await findPackageFiles();
+  const fitted = await loadFitted(directory, type === estimators.Mf ? openByUser : openModel);
+  if (fitted.facts['program'] !== undefined) {
+    const rule = `${directory} holds ${fitted.model}, a program of your own`;
+    throw new SystemError('ERR_CONFIG', `${rule}: use load(…, program), or name its module`);
+  }
+  if (targetsIn(fitted.facts) !== undefined) return openTargets(directory, fitted, type);
+  const kind = kindOf(fitted);
+  if (kind === undefined) {
+    const remedy = 'use the command line: perpetuum predict';
+    throw new SystemError('ERR_CONFIG', `${directory} holds ${fitted.model}: ${remedy}`);
+  }
+  if (type === undefined ? kind.predicts : type === kind.type) return kind.open(fitted);
+  const rule = `${directory} holds ${fitted.model}: use load(…, ${kind.name})`;
+  throw new SystemError('ERR_CONFIG', rule);
+}

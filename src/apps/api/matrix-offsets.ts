@@ -1,0 +1,51 @@
+// Fits the column offsets (src/data/offsets) of the matrices that callers pass.
+import {
+  describeLostDigits,
+  fitOffset,
+  losesDigits,
+  sampleColumn,
+  type Interval,
+} from '../../data/offsets/fit.ts';
+import type { SamplesOptions } from '../../data/load/sample-options.ts';
+import { listOffsets, type ColumnOffset } from '../../data/offsets/saved.ts';
+import { openCells, rowsOf, type Numbers } from './matrix.ts';
+
+/** The range of a column, or of its values that are not outliers, if it needs an offset. */
+function findFarRange(rows: number, readValue: (row: number) => number): Interval | undefined {
+  const central = sampleColumn(rows, readValue);
+  if (central === undefined) return undefined;
+  let [least, largest] = [Infinity, -Infinity];
+  for (let row = 0; row < rows; row++) {
+    const value = readValue(row);
+    if (value < least) least = value;
+    if (value > largest) largest = value;
+  }
+  return [{ least, largest }, central].find((range) => fitOffset(range) !== undefined);
+}
+
+/** The offsets to subtract from X: those of the model, or new ones for a training set. */
+export function chooseOffsets(
+  X: Numbers,
+  {
+    like,
+    rowColumns = {},
+    needsOrigin,
+  }: Pick<SamplesOptions, 'like' | 'rowColumns' | 'needsOrigin'>,
+): { readonly offsets: readonly ColumnOffset[]; readonly warnings: readonly string[] } {
+  if (like !== undefined) return { offsets: listOffsets(like), warnings: [] };
+  const offsets: ColumnOffset[] = [];
+  const warnings: string[] = [];
+  const rows = rowsOf(X);
+  if (rows === 0) return { offsets, warnings };
+  const { candidates, readCell } = openCells(X);
+  const roles = Object.values(rowColumns).map(Number);
+  for (const column of candidates) {
+    const range = findFarRange(rows, (row) => readCell(row, column));
+    if (range === undefined || roles.includes(column)) continue;
+    if (needsOrigin === undefined) offsets.push({ column, offset: fitOffset(range)! });
+    else if (losesDigits(range)) {
+      warnings.push(describeLostDigits(`column ${column}`, range, needsOrigin));
+    }
+  }
+  return { offsets, warnings };
+}

@@ -1,0 +1,154 @@
+// A fitted regressor. It predicts many rows on threads, or one synchronously. Linear models have coefficients.
+import type { Ranged } from '../../models/anywhere/row-model.ts';
+import { configError } from '../../base/errors.ts';
+import type { NumberReport } from '../../models/metrics/report.ts';
+import type { Predictions } from '../../models/core/predictions.ts';
+import type { Metrics, PathPoint } from '../../models/core/options.ts';
+import type { Explanation } from '../../models/explain/explanation.ts';
+import { numbersOf, type FitOptions } from './estimator.ts';
+import type { ExplainOptions } from './explained.ts';
+import type { Fitted, FitSummary } from './fitted.ts';
+import type { NumberList } from './labels.ts';
+import type { Numbers } from './matrix.ts';
+import type { Answer, OneRow } from './one-image.ts';
+import { Predictor, withoutInterval } from './predictor.ts';
+import type { AnyRow } from './rows.ts';
+import type { RowChecks } from './strict.ts';
+import { getLabelOffset } from '../../models/core/label-offset.ts';
+
+/** Options of a prediction that also returns its interval. */
+export type WithInterval = RowChecks & { readonly interval: true };
+
+function rangesOf(predictions: Predictions): Ranged[] {
+  const { ends } = predictions.kind === 'numbers' ? predictions : {};
+  if (ends === undefined) throw configError(withoutInterval, 'none');
+  return numbersOf(predictions).map((value, row) => {
+    return { value, low: ends.low[row]!, high: ends.high[row]! };
+  });
+}
+
+/** A fitted model. It is plain data. */
+export class NumberModel {
+  readonly summary: FitSummary;
+  readonly #predictor: Predictor<number>;
+
+  constructor(fitted: Fitted, options: FitOptions) {
+    this.summary = fitted.summary;
+    const kind = { labels: 'number', read: numbersOf } as const;
+    this.#predictor = new Predictor(this, fitted, options, kind);
+  }
+
+  /** A coefficient for each column of X; empty for models that are not linear. */
+  get coefficients(): Float32Array {
+    return this.#predictor.weights;
+  }
+
+  /** Names of the columns that the coefficients belong to: `age`, `city=Paris`. Empty if trained on rows of numbers. */
+  get columns(): readonly string[] {
+    return this.#predictor.columns;
+  }
+
+  /**
+   * The coefficient of a column, such as `age` or `city=Paris`. @throws ERR_CONFIG for an unknown column, and for a
+   * model that is not linear
+   */
+  weightOf(column: string): number {
+    const { coefficients } = this;
+    if (coefficients.length === 0) {
+      throw configError('weightOf takes a linear model', this.#predictor.fitted.model);
+    }
+    return coefficients[this.#predictor.placeOf(column)]!;
+  }
+
+  /** Intercept of a linear model. */
+  get intercept(): number {
+    const { facts } = this.#predictor.fitted;
+    const intercept = facts['intercept'] as number;
+    return typeof intercept === 'number'
+      ? this.#predictor.restoreIntercept(intercept) + getLabelOffset(facts)
+      : intercept;
+  }
+
+  /** The λ of a lasso or an elastic net. */
+  get lambda(): number {
+    return this.#predictor.fitted.facts['lambda'] as number;
+  }
+
+  /** The regularisation path of a lasso or an elastic net: a point for each solved λ, the largest first. */
+  get path(): readonly PathPoint[] {
+    return this.#predictor.fitted.facts['path'] as readonly PathPoint[];
+  }
+
+  /**
+   * The predicted numbers. With `interval: true`, each comes with the bounds of its prediction interval.
+   * @throws ERR_CONFIG when X lacks columns, or the model has no interval.
+   */
+  predict<R extends AnyRow>(X: Numbers | readonly R[], checks: WithInterval): Promise<Ranged[]>;
+  predict<R extends AnyRow>(X: Numbers | readonly R[], checks?: RowChecks): Promise<number[]>;
+  predict<R extends AnyRow>(
+    X: Numbers | readonly R[],
+    checks: RowChecks & { readonly interval?: boolean } = {},
+  ): Promise<number[] | Ranged[]> {
+    if (checks.interval !== true) return this.#predictor.predict(X, checks);
+    return this.#predictor.predictWith(X, { probabilities: false, checks }, rangesOf);
+  }
+
+  /**
+   * The predicted number of one row, computed synchronously in the caller's thread. An image model also takes the
+   * bytes, path or URL of a file, and then returns a promise.
+   */
+  predictOne<R extends OneRow>(row: R, checks: WithInterval): Ranged;
+  predictOne<R extends OneRow>(row: R, checks?: RowChecks): Answer<R, number>;
+  predictOne<R extends OneRow>(
+    row: R,
+    checks: RowChecks & { readonly interval?: boolean } = {},
+  ): Answer<R, number> | Ranged {
+    if (checks.interval !== true) return this.#predictor.predictOne(row, checks);
+    return this.#predictor.intervalOf(row as object, checks);
+  }
+
+  /** The predicted numbers with the ends of their intervals. @throws ERR_CONFIG for a model without `interval` */
+  predictIntervals<R extends AnyRow>(
+    X: Numbers | readonly R[],
+    checks: RowChecks = {},
+  ): Promise<Ranged[]> {
+    return this.predict(X, { ...checks, interval: true });
+  }
+
+  /** The predicted number of one row with the ends of its interval, computed synchronously in the caller's thread. */
+  intervalOf<R extends OneRow>(row: R, checks: RowChecks = {}): Ranged {
+    return this.predictOne(row, { ...checks, interval: true });
+  }
+
+  /**
+   * Evaluates the model on rows with known numbers: rmse and r2. For rows as objects, the numbers are in the column
+   * that was predicted, or in `y`. Rows without one are left out. A ranking model is evaluated by ndcg, and needs
+   * the group column in the rows.
+   */
+  async score<R extends AnyRow>(X: Numbers | readonly R[], y?: NumberList): Promise<Metrics> {
+    return (await this.#predictor.evaluate(X, y)).metrics;
+  }
+
+  /** Reports the errors separately for small and large target values, beside a baseline that predicts the mean. */
+  async report<R extends AnyRow>(X: Numbers | readonly R[], y?: NumberList): Promise<NumberReport> {
+    const { report } = await this.#predictor.evaluate(X, y);
+    if (report?.kind === 'numbers') return report;
+    throw configError('there must be a row with a number, and no ranking', 'none');
+  }
+
+  /**
+   * Explains the effect of each column on the prediction. With labelled rows, it also reports how much the error
+   * grows without each column. @throws ERR_CONFIG if `X` is missing for a neural network or nearest neighbours
+   */
+  explain<R extends AnyRow>(
+    X?: Numbers | readonly R[],
+    asked: Omit<ExplainOptions, 'label'> & { readonly y?: NumberList } = {},
+  ): Promise<Explanation> {
+    return this.#predictor.explain(X, asked);
+  }
+
+  /** Saves the model like `perpetuum train --out`; `load` and the command line read it. */
+  save(directory: string): Promise<void> {
+    return this.#predictor.save(directory);
+  }
+}

@@ -1,0 +1,230 @@
+// The shared core of the fitted models that take rows. Batches are predicted on worker threads. A single row, as in a
+// service's request, is predicted in the caller's thread.
+import { allModels } from '../../models/anywhere/all-models.ts';
+import { isNumbers, type Row } from '../../models/anywhere/cells.ts';
+import { openModel, type Ranged, type RowModel } from '../../models/anywhere/row-model.ts';
+import { assert } from '../../base/assert.ts';
+import { configError, SystemError } from '../../base/errors.ts';
+import type { Labelling, Samples } from '../../engine/dataset/dataset.ts';
+import { predictsDates, type Schema } from '../../engine/dataset/schema.ts';
+import { evaluateModel, predictRows, type Evaluation } from '../../models/core/evaluate.ts';
+import type { Model, Session, TrainedModel } from '../../models/core/model.ts';
+import { restoreUnits, type Predictions } from '../../models/core/predictions.ts';
+import { explainModel } from '../../models/explain/explain.ts';
+import type { Explanation } from '../../models/explain/explanation.ts';
+import { predictionOptions, type FitOptions } from './estimator.ts';
+import { requestOf, type ExplainOptions } from './explained.ts';
+import { floatsOf, keepFitted, onModel, putIn, saveFitted, type Fitted } from './fitted.ts';
+import { onGiven, type Given, type How } from './given.ts';
+import { isImageFile, onImage, type Answer, type ImageFile, type OneRow } from './one-image.ts';
+import type { Numbers } from './matrix.ts';
+import { isEmpty, isRows } from './rows.ts';
+import { checkOf, type RowChecks } from './strict.ts';
+import { extractPreprocessing } from '../../data/preprocessing.ts';
+import { listOffsets, restoreIntercept, type ColumnOffset } from '../../data/offsets/saved.ts';
+
+/** Copies predictions of all rows out of the host's memory. */
+type Read<T> = (found: Predictions) => T[] | Promise<T[]>;
+
+type Kind<P> = {
+  readonly labels: Labelling;
+  readonly read: Read<P>;
+};
+
+/** Remedy in the error of a model that was trained without `interval`. */
+export const withoutInterval = 'the model must have been trained with interval, such as 90';
+
+/** Makes a model of dates predict days since 1970 instead of text, so that `predictOne` matches `predict`. */
+function inDays(fitted: Fitted): Fitted {
+  if (!predictsDates(fitted.facts)) return fitted;
+  const schema: Schema = { ...(fitted.facts['schema'] as Schema), label: null };
+  return { ...fitted, facts: { ...fitted.facts, schema } };
+}
+
+export class Predictor<P> {
+  readonly fitted: Fitted;
+  /** The single-row model and its `strict` check. Both are created on first use. */
+  #one: RowModel | undefined;
+  #check: ReturnType<typeof checkOf>;
+  readonly #kind: Kind<P>;
+  readonly #options: FitOptions;
+  readonly #model: Model<Samples>;
+
+  /** `owner`: the caller's model object, from which a later fit may continue. */
+  constructor(owner: object, fitted: Fitted, options: FitOptions, kind: Kind<P>) {
+    assert(fitted.code !== undefined, 'a fitted model of rows is one of the library');
+    this.fitted = keepFitted(owner, fitted);
+    this.#kind = kind;
+    this.#options = predictionOptions(options);
+    this.#model = fitted.code as Model<Samples>;
+  }
+
+  /** Names of the columns that weights are for: `age`, `city=Paris`. Empty if trained on rows of numbers. */
+  get columns(): readonly string[] {
+    return this.fitted.facts['columnNames'] as readonly string[];
+  }
+
+  /** Index of a name in `columns`. @throws ERR_CONFIG for an unknown column */
+  placeOf(column: string): number {
+    const place = this.columns.indexOf(column);
+    if (place >= 0) return place;
+    throw configError(`column must be one of ${this.columns.join(', ')}`, column);
+  }
+
+  /**
+   * Weights of the columns; empty for models that are not linear. Nearest neighbours and kernel SVMs also have a
+   * tensor named `weights`. It is not returned, since it has a weight per training row, not per column.
+   */
+  get weights(): Float32Array {
+    const { facts } = this.fitted;
+    const isLinear = 'intercept' in facts && facts['kernel'] === undefined;
+    return isLinear ? this.floats('weights') : new Float32Array(0);
+  }
+
+  /** What the training subtracted from the columns that are far from zero. */
+  get offsets(): readonly ColumnOffset[] {
+    return listOffsets(this.fitted.facts);
+  }
+
+  /** Converts the stored intercept of one of `outputs` outputs to the intercept for the columns as given. */
+  restoreIntercept(stored: number, output = 0, outputs = 1): number {
+    const { weights } = this;
+    if (weights.length === 0) return stored;
+    return restoreIntercept(stored, this.offsets, (column) => weights[column * outputs + output]!);
+  }
+
+  /** The model's float tensor of this name, or an empty array. */
+  floats(name: string): Float32Array {
+    return floatsOf(this.fitted, name) ?? new Float32Array(0);
+  }
+
+  /** @throws ERR_CONFIG when X lacks columns. */
+  predict(X: Given['X'], checks: RowChecks = {}): Promise<P[]> {
+    return this.predictWith(X, { probabilities: false, checks }, this.#kind.read);
+  }
+
+  async predictWith<T>(
+    X: Given['X'],
+    { probabilities, checks }: { readonly probabilities: boolean; readonly checks: RowChecks },
+    read: Read<T>,
+  ): Promise<T[]> {
+    if (isEmpty(X)) return [];
+    const how = { check: checkOf(this.fitted, checks) };
+    return this.#on({ X }, how, async (session, trained, data) =>
+      read(await predictRows(session, this.#model, trained, data, { probabilities })),
+    );
+  }
+
+  /** The prediction for a row, or a promise of it for an image file. */
+  predictOne<R extends OneRow>(row: R, checks: RowChecks): Answer<R, P> {
+    const found = isImageFile(row, this.fitted)
+      ? this.#predictImage(row)
+      : this.oneFor(row, checks).predict(row);
+    return found as Answer<R, P>;
+  }
+
+  #predictImage(file: ImageFile): Promise<P | undefined> {
+    const { labels, read } = this.#kind;
+    const place = { fitted: this.fitted, options: this.#options };
+    return onImage(place, file, labels, async (session, trained, data) => {
+      const ask = { probabilities: false };
+      const [first] = await read(await predictRows(session, this.#model, trained, data, ask));
+      return first;
+    });
+  }
+
+  /** Applies `checks` to the row, and returns the model that predicts single rows in the caller's thread. */
+  oneFor(row: object, checks: RowChecks): RowModel {
+    this.#one ??= openModel(inDays(this.fitted), allModels);
+    if (checks.strict === true && typeof row === 'object' && row !== null && !isNumbers(row)) {
+      (this.#check ??= checkOf(this.fitted, checks))?.(row as Row, 'row');
+    }
+    return this.#one;
+  }
+
+  /** The predicted number of a row with the ends of its interval. @throws ERR_CONFIG for a model without intervals */
+  intervalOf(row: object, checks: RowChecks): Ranged {
+    const found = this.oneFor(row, checks).interval?.(row);
+    if (found !== undefined) return found;
+    throw configError(withoutInterval, 'none');
+  }
+
+  /** Name of the tensor that holds the model's factors; '' if there is none. */
+  get factors(): string {
+    return this.#model.factors ?? '';
+  }
+
+  /** Reconstructs rows from codes. @throws ERR_CONFIG if the codes have the wrong length, or cannot be inverted */
+  async restore(codes: Numbers): Promise<P[]> {
+    if (isEmpty(codes)) return [];
+    const { fitted } = this;
+    const { codes: coding } = this.#model;
+    if (coding === undefined)
+      throw new SystemError('ERR_CONFIG', `${fitted.model} cannot reconstruct rows from codes`);
+    const { of, restore } = coding;
+    const { columns } = of(fitted.facts);
+    const like = { storage: 'f32', columns, base: 0, classes: [], scale: 1 } as const;
+    const asked = { job: 'predict', options: this.#options } as const;
+    return onGiven(asked, { X: codes }, { labels: 'none', like }, async (session, { data }) =>
+      this.#kind.read(
+        restoreUnits(await restore(session, putIn(session.host, fitted), data), fitted.facts),
+      ),
+    );
+  }
+
+  /** Compares predictions with labels: a column of the rows, or y. Rows without a label are left out. */
+  evaluate(X: Given['X'], y?: Given['y']): Promise<Evaluation> {
+    const { labels } = this.#kind;
+    const how = { compared: true, group: this.#group };
+    return this.#on({ X, y }, how, (session, trained, data) => {
+      if (labels !== 'none' && data.unlabelled === true) {
+        const rule = isRows(X)
+          ? 'the rows must have the column that is predicted, or y'
+          : `y must have the ${labels === 'class' ? 'labels' : 'numbers'}`;
+        throw configError(rule, 'neither');
+      }
+      return evaluateModel(session, this.#model, trained, data);
+    });
+  }
+
+  /** Explains the model by its predictions on `X`. Without `X`, uses the model's weights or trees. */
+  async explain(
+    X: Given['X'] | undefined,
+    { y, ...asked }: ExplainOptions & Pick<Given, 'y'>,
+  ): Promise<Explanation> {
+    const request = requestOf(this.fitted, asked, X !== undefined);
+    const explain = (session: Session, trained: TrainedModel, data?: Samples) =>
+      explainModel(session, { model: this.#model, trained }, { ...request, data });
+    if (X === undefined) {
+      return onModel({ fitted: this.fitted, options: this.#options }, explain);
+    }
+    // Per-row explanations refer to row numbers, so unlabelled rows must not be dropped.
+    const compared = asked.row === undefined && asked.rows === undefined;
+    return this.#on({ X, y }, { compared, group: this.#group }, explain);
+  }
+
+  save(directory: string): Promise<void> {
+    return saveFitted(directory, this.fitted);
+  }
+
+  /** Column with the groups of a ranking. */
+  get #group(): string | undefined {
+    return this.#model.groupBy?.(this.fitted.facts);
+  }
+
+  /** Passes rows to `body` in a host, converted like the training data. */
+  #on<T>(
+    given: Given,
+    how: Pick<How, 'compared' | 'check' | 'group'>,
+    body: (session: Session, trained: TrainedModel, data: Samples) => Promise<T>,
+  ): Promise<T> {
+    const like = extractPreprocessing('samples', this.fitted);
+    // A learned distance does not need labels for predictions, but is evaluated with them.
+    const isGiven = this.#kind.labels === 'none' && given.y !== undefined;
+    const labels = isGiven ? 'class' : this.#kind.labels;
+    const asked = { job: 'predict', options: this.#options } as const;
+    return onGiven(asked, given, { ...how, labels, like }, (session, { data }) =>
+      body(session, putIn(session.host, this.fitted), data),
+    );
+  }
+}

@@ -1,0 +1,132 @@
+// Copies the caller's ratings, parallel arrays or objects, into the memory of a host. Small integer ids are used
+// directly as row indices. String ids, and integers with large gaps, are numbered in order of appearance.
+import { SystemError } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
+import type { Ratings } from '../../engine/dataset/dataset.ts';
+import { placeIds } from '../../data/load/ids.ts';
+import { spanMax } from '../../data/probe/ratings.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import { checkId, integers, numbered } from '../../models/factors/mf/ids.ts';
+import type { Id, Ids, Sides } from '../../models/factors/mf/ids.ts';
+
+/**
+ * Parallel arrays: rating k is users[k], items[k], ratings[k]. Ids are texts or integers from 0.
+ */
+export type Triples = {
+  readonly users: ArrayLike<Id>;
+  readonly items: ArrayLike<Id>;
+  readonly ratings: ArrayLike<number>;
+};
+export type Pairs = Omit<Triples, 'ratings'>;
+
+/** A user and an item, without a rating. */
+export type Pair = { readonly user: Id; readonly item: Id };
+export type Rating = Pair & { readonly rating: number };
+
+/** Ratings, or pairs without ratings. */
+export type Ratable = Triples | readonly Rating[] | Pairs | readonly Pair[];
+
+/** Integer ids below this limit are used directly as row indices in `tensor`. Existing programs rely on it. */
+const ownRowsMax = 4_194_304;
+
+/** The distinct user ids or item ids of all ratings. `side` says which, for messages. */
+export function idsOf(ids: ArrayLike<Id>, side: string): Ids {
+  let highest = 0;
+  for (let k = 0; k < ids.length; k++) {
+    const id = ids[k];
+    checkId(id, `${side}[${k}]`);
+    highest = Math.max(highest, typeof id === 'number' ? id : Infinity);
+  }
+  const most = Math.max(ownRowsMax, spanMax(ids.length));
+  if (highest < Math.min(most, limits.columnsMax)) return integers(highest + 1);
+  // If both 7 and '7' occur, the first one is kept.
+  const known = new Map<string, Id>();
+  for (let k = 0; k < ids.length; k++) {
+    const id = ids[k]!;
+    if (!known.has(String(id))) known.set(String(id), id);
+  }
+  return numbered([...known.values()]);
+}
+
+/** Maps ids to row indices, −1 for unknown ids. @throws ERR_CONFIG for a value that cannot be an id */
+export function rowsOf(ids: ArrayLike<Id>, known: Ids, side: string): Int32Array {
+  const rows = new Int32Array(ids.length);
+  for (let k = 0; k < rows.length; k++) {
+    const id = ids[k];
+    checkId(id, `${side}[${k}]`);
+    rows[k] = known.rowOf(id);
+  }
+  return rows;
+}
+
+const blockRatings = 65_536;
+
+/** Converts objects to parallel arrays. */
+export function arraysOf(pairs: Pairs | readonly Pair[]): Pairs {
+  if ('users' in pairs) return pairs;
+  return { users: pairs.map(({ user }) => user), items: pairs.map(({ item }) => item) };
+}
+
+/** True for pairs without ratings, such as purchases: each counts as 1. */
+export const areEvents = (given: Ratable): given is Pairs | readonly Pair[] =>
+  'users' in given ? !('ratings' in given) : !given.some((pair) => 'rating' in pair);
+
+export function triplesOf(given: Ratable): Triples {
+  const pairs = arraysOf(given);
+  if (areEvents(given)) return { ...pairs, ratings: new Float32Array(pairs.users.length).fill(1) };
+  if ('users' in given) return given;
+  return { ...pairs, ratings: (given as readonly Rating[]).map(({ rating }) => rating) };
+}
+
+export function checkTriples(triples: Triples): void {
+  const { users, items, ratings } = triples;
+  const count = ratings.length;
+  if (count > 0 && users.length === count && items.length === count) return;
+  const rule = 'users, items and ratings must be of one length, at least 1';
+  const found = `${users.length}, ${items.length}, ${count}`;
+  throw new SystemError('ERR_CONFIG', `${rule}, got ${found}`);
+}
+
+/** Copies triples into the arena; unknown ids become −1. */
+export function placeRatings(arena: Arena, triples: Triples, known: Sides): Ratings {
+  checkTriples(triples);
+  const count = triples.ratings.length;
+  const user = rowsOf(triples.users, known.users, 'users');
+  const item = rowsOf(triples.items, known.items, 'items');
+  const blocks = [];
+  let [sum, minimum, maximum] = [0, Infinity, -Infinity];
+  for (let first = 0; first < count; first += blockRatings) {
+    const size = Math.min(blockRatings, count - first);
+    const at = { user: arena.allocate(size * 4), item: arena.allocate(size * 4) };
+    const value = arena.allocate(size * 4);
+    arena.i32.set(user.subarray(first, first + size), at.user / 4);
+    arena.i32.set(item.subarray(first, first + size), at.item / 4);
+    for (let k = 0; k < size; k++) {
+      const rating = triples.ratings[first + k] ?? NaN;
+      if (!Number.isFinite(rating)) {
+        const rule = `ratings[${first + k}] must be a finite number`;
+        throw new SystemError('ERR_CONFIG', `${rule}, got ${rating}`);
+      }
+      arena.f32[value / 4 + k] = rating;
+      sum += rating;
+      minimum = Math.min(minimum, rating);
+      maximum = Math.max(maximum, rating);
+    }
+    blocks.push({ count: size, ...at, value });
+  }
+  const { users, items } = known;
+  return {
+    kind: 'ratings',
+    count,
+    mean: sum / count,
+    minimum,
+    maximum,
+    blocks,
+    users: users.size,
+    items: items.size,
+    userBase: users.base,
+    itemBase: items.base,
+    ...(users.texts !== undefined && { userIds: placeIds(arena, users.texts) }),
+    ...(items.texts !== undefined && { itemIds: placeIds(arena, items.texts) }),
+  };
+}

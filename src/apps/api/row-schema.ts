@@ -1,0 +1,136 @@
+// Input validation for services: a JSON Schema of a model's rows, and a check for cells unlike the training data.
+import { cellOf, isNumbers, isUnknown, type Row } from '../../models/anywhere/cells.ts';
+import { openRows } from '../../models/anywhere/rows.ts';
+import { configError } from '../../base/errors.ts';
+import { cellName, ownColumns, type FeatureColumn } from '../../engine/dataset/schema.ts';
+import { isUnreadable } from './strict.ts';
+import { contentsOf } from './fitted.ts';
+import type { Seen } from '../../models/explain/fields.ts';
+import { listOffsets, type WithOffsets } from '../../data/offsets/saved.ts';
+
+type JsonType = 'array' | 'boolean' | 'null' | 'number' | 'object' | 'string';
+
+export type JsonSchema = {
+  readonly type: JsonType | readonly JsonType[];
+  readonly description?: string;
+  readonly examples?: readonly string[];
+  readonly properties?: Readonly<Record<string, JsonSchema>>;
+  readonly required?: readonly string[];
+  readonly allOf?: readonly JsonSchema[];
+  readonly anyOf?: readonly JsonSchema[];
+  readonly items?: JsonSchema;
+  readonly minItems?: number;
+  readonly maxItems?: number;
+};
+
+type Facts = WithOffsets & {
+  readonly features: number;
+  readonly seen?: Seen;
+};
+
+/** @throws ERR_CONFIG if the object is not a fitted model that takes rows */
+function factsOf(model: object): Facts {
+  const facts = contentsOf(model)?.facts;
+  if (facts !== undefined && typeof facts['features'] === 'number') return facts as Facts;
+  throw configError('the model must be one of rows, as fit and load return it', model);
+}
+
+const categoriesShown = 20;
+
+/** `null` is allowed everywhere: otherwise a validator that converts types would turn a missing number into 0. */
+function cellSchema(feature: FeatureColumn): JsonSchema {
+  if (feature.part?.of === 'number') {
+    return { type: ['string', 'null'], description: 'several numbers, such as 120/80' };
+  }
+  if (feature.part?.of === 'choice') {
+    const { separator } = feature.part;
+    return { type: ['string', 'null'], description: `choices, with "${separator}" between them` };
+  }
+  switch (feature.kind) {
+    case 'number': {
+      const { unit, times } = feature.form ?? {};
+      if (unit === undefined && times === undefined) return { type: ['number', 'null'] };
+      const description =
+        unit === undefined ? 'a time, such as 14:30' : `in ${unit}, or with its unit`;
+      return { type: ['number', 'string', 'null'], description };
+    }
+    case 'truth':
+      return { type: ['boolean', 'string', 'null'] };
+    case 'date':
+      return { type: ['string', 'null'], description: 'a date, such as 2021-03-04' };
+    case 'category':
+    case 'code': {
+      const examples = feature.categories.slice(0, categoriesShown);
+      const isNumber = examples.some((text) => text !== '' && !Number.isNaN(Number(text)));
+      return { type: isNumber ? ['string', 'number', 'null'] : ['string', 'null'], examples };
+    }
+    case 'words':
+      return { type: ['string', 'null'], description: 'a text' };
+  }
+}
+
+/**
+ * The rows that a model takes, as a JSON Schema: for validators, and for OpenAPI 3.1. If the columns have no
+ * names, a row is a list of numbers.
+ *
+ *     app.post('/predict', { schema: { body: jsonSchemaOf(model) } }, …)
+ */
+export function jsonSchemaOf(model: object): JsonSchema {
+  const { features, schema } = factsOf(model);
+  if (schema?.named !== true) {
+    return { type: 'array', items: { type: 'number' }, minItems: features, maxItems: features };
+  }
+  const columns = ownColumns(schema.features).filter(({ aside }) => aside !== true);
+  const names = columns.map(cellName);
+  const inRecords = names.filter((name) => name.includes('.'));
+  return {
+    type: 'object',
+    properties: Object.fromEntries(columns.map((own) => [cellName(own), cellSchema(own)])),
+    required: names.filter((name) => !name.includes('.')),
+    // The column `size.width` may also come as a nested object: {"size": {"width": 3}}.
+    ...(inRecords.length > 0 && {
+      allOf: inRecords.map((name) => ({
+        type: 'object' as const,
+        anyOf: name.split('.').map((_, i, parts) => {
+          const above = parts.slice(0, parts.length - i).join('.');
+          return { type: 'object' as const, required: [above] };
+        }),
+      })),
+    }),
+  };
+}
+
+/** Relative tolerance, since a column's minimum and maximum are saved with 7 digits. */
+const rounding = 1e-6;
+
+function isBeyond({ least, most }: Seen, column: number, x: number): boolean {
+  const [low = -Infinity, high = Infinity] = [least[column], most[column]];
+  const margin = rounding * Math.max(Math.abs(low), Math.abs(high));
+  return x < low - margin || x > high + margin;
+}
+
+/**
+ * Names the columns in which a row is unlike the training data: numbers and dates that are out of range or cannot be
+ * parsed, and unknown categories. Missing cells do not count. If such cells become frequent, the data has drifted, and
+ * the model may be wrong.
+ */
+export function unusualCells(model: object, row: object): readonly string[] {
+  const facts = factsOf(model);
+  const { features, schema, seen } = facts;
+  if (isNumbers(row)) {
+    const shifted = Array.from(row);
+    for (const { column, offset } of listOffsets(facts)) shifted[column]! -= offset;
+    const columns = Array.from({ length: features }, (_, column) => column);
+    return columns.filter((at) => seen && isBeyond(seen, at, shifted[at]!)).map(String);
+  }
+  if (schema?.named !== true) throw configError('the row must be a list of numbers', row);
+  const numbers = openRows(schema, features)(row as Row);
+  const unusual = schema.features.filter((feature) => {
+    if ('words' in feature || feature.part !== undefined || feature.aside === true) return false;
+    const cell = cellOf(row as Row, feature.name, 'row');
+    if ('categories' in feature) return isUnknown(feature.categories, cell);
+    if (isUnreadable(feature, schema, cell)) return true;
+    return seen && isBeyond(seen, feature.to, numbers[feature.to]!);
+  });
+  return unusual.map(({ name }) => name);
+}

@@ -1,0 +1,106 @@
+// Rows as objects: `[{ age: 34, city: 'Paris', income: null }]`. They are written as a table and read like a file,
+// so that a column means the same in a program and on the command line.
+import { isNumbers, type Row } from '../../models/anywhere/cells.ts';
+import { configError } from '../../base/errors.ts';
+import type { Labelling } from '../../engine/dataset/dataset.ts';
+import { loadSamples } from '../../data/load-samples.ts';
+import type { JobHost } from '../../engine/supervisor/host.ts';
+import { rowsOf, type Matrix, type Numbers } from './matrix.ts';
+import { inTermsOfRows, readTable, type TableText } from './table-text.ts';
+import {
+  isForTraining,
+  type LoadedSamples,
+  type SamplesOptions,
+} from '../../data/load/sample-options.ts';
+import type { Preprocessing } from '../../data/preprocessing.ts';
+
+/** Any object with a field for each column, including interface types. Not an array: that is a row of numbers. */
+export type AnyRow = object & { readonly [Symbol.iterator]?: never };
+
+/**
+ * Data for `fit` without labels. It has no type parameter, so that `fit` can be called on a union with supervised
+ * models. `Row` is included so that an object literal in the call may have any columns.
+ */
+export type AnyData = Numbers | readonly (AnyRow | Row)[];
+
+type FieldOf<R> = R extends unknown ? keyof R : never;
+
+/** A column name of R, or a nested one such as `size.width`. Any string if the name is not known at compile time. */
+export type ColumnOf<R, T extends string> = string extends T
+  ? T
+  : T & (FieldOf<R> | `${FieldOf<R> & string}.${string}`);
+
+export function isRows(data: Numbers | readonly AnyRow[]): data is readonly AnyRow[] {
+  if (!Array.isArray(data) || data.length === 0) return false;
+  const [first] = data as readonly (AnyRow | Matrix[number])[];
+  return typeof first === 'object' && first !== null && !isNumbers(first);
+}
+
+/** Run-time check for untyped data, from JavaScript or a request. @throws ERR_CONFIG unless it is a list of rows */
+export function checkData(data: unknown): void {
+  if (Array.isArray(data)) {
+    const [first] = data as readonly unknown[];
+    if (data.length === 0 || (typeof first === 'object' && first !== null)) return;
+    throw configError('rows[0] must be an object, or a list of numbers', first);
+  }
+  if (typeof data === 'object' && data !== null && ('shape' in data || 'rowStart' in data)) return;
+  throw configError('the data must be a list of rows', data);
+}
+
+/** True if there are no rows. @throws ERR_CONFIG if X is not a list of rows */
+export function isEmpty(X: Numbers | readonly object[]): boolean {
+  checkData(X);
+  return Array.isArray(X) ? X.length === 0 : rowsOf(X as Numbers) === 0;
+}
+
+/** Run-time check for callers without types. @throws ERR_CONFIG if `fit` gets nothing to predict */
+export function checkTarget(y: unknown): void {
+  if (typeof y === 'string' || (typeof y === 'object' && y !== null)) return;
+  const rule = 'the second argument must be what to predict, the name of a column or the labels';
+  throw configError(rule, y);
+}
+
+export type RowsOptions = Pick<
+  SamplesOptions,
+  | 'table'
+  | 'coded'
+  | 'group'
+  | 'rowColumns'
+  | 'weightRules'
+  | 'needsOrigin'
+  | 'compared'
+  | 'like'
+  | 'extend'
+> & {
+  readonly labels: Labelling;
+  /** Names of the columns to predict, if there are several. */
+  readonly several?: readonly string[] | undefined;
+};
+
+/** @throws ERR_CONFIG for rows as objects, if the model was trained on numbers */
+export function checkNamed(like: Preprocessing<'samples'> | undefined): void {
+  if (like === undefined || like.schema !== undefined) return;
+  const rule = `the model was trained on numbers: X must be rows of ${like.columns} numbers`;
+  throw configError(rule, 'objects');
+}
+
+/** Reads rows into a host's memory. @throws ERR_DATA `rows[2]: …` */
+export function placeRows(
+  host: JobHost,
+  { text, target }: TableText,
+  how: RowsOptions,
+  signal: AbortSignal,
+): Promise<LoadedSamples> {
+  return readTable(host, text, async (path, given, reader) => {
+    const form = { format: 'csv', delimiter: ',', header: true } as const;
+    const label = isForTraining(how) ? target : undefined;
+    const options = { ...how, ...given, ...form, signal, label };
+    const placed = await loadSamples([path], options, reader);
+    const said = (text: string) => inTermsOfRows(text).replace(`${path}: `, '');
+    return {
+      ...placed,
+      notes: (placed.notes ?? []).map(said),
+      warnings: placed.warnings.map(said),
+    };
+  });
+}

@@ -1,0 +1,193 @@
+// Runs a user-defined program on the caller's data.
+//
+//     const model = await run(program, { data: rows, target: 'price' });        // in this thread
+//     const model = await run('./ridge.mjs', { data: rows, target: 'price' });  // on all cores
+//     model.tables.w[0];  model.sums.loss;  await model.predict(others);
+import { fileURLToPath } from 'node:url';
+import { loadModel } from '../../models/store/saved.ts';
+import type { Model, Session, TrainedModel } from '../../models/core/model.ts';
+import type { Metrics, ModelOptions } from '../../models/core/options.ts';
+import { programModel } from '../../jobs/own-model.ts';
+import { checkPredicts } from '../../jobs/predict.ts';
+import { openProgram } from '../../jobs/user-program.ts';
+import { isOwn } from '../../models/custom/define.ts';
+import { filedRows, rowList } from '../../models/custom/row-list.ts';
+import type { TrainedTables } from '../../models/custom/scorer.ts';
+import type { AnyProgram } from '../../engine/program/program.ts';
+import { runAloneOn } from '../../engine/simulator/job-hosts.ts';
+import type { JobHost } from '../../engine/supervisor/host.ts';
+import type { AnyLabel } from './labels.ts';
+import { onThreads, predictionOptions, type FitOptions } from './estimator.ts';
+import {
+  loadFitted,
+  keepFitted,
+  putIn,
+  saveFitted,
+  requestFrom,
+  takeOut,
+  type Fitted,
+  type FitSummary,
+} from './fitted.ts';
+import { placeData, type Given, type ProgramData, type Target } from './program-data.ts';
+
+export type RunOptions = FitOptions & {
+  /** The path of a file, or data in memory: rows as objects, rows of numbers, ratings or texts. */
+  readonly data: ProgramData;
+  /** A list of labels, or the name of the label column. For rows as objects and rows of numbers. */
+  readonly target?: Target;
+  /** The program's options by their names. */
+  readonly options?: ModelOptions;
+  /** Warm start: the run begins with the tables of this trained model of the same program. */
+  readonly from?: ProgramModel;
+};
+
+/** A program, or the location of its module: a path, or a URL such as `new URL('ridge.mjs', import.meta.url)`. */
+export type ProgramOrModule = AnyProgram | string | URL;
+
+type Runnable = {
+  readonly model: Model<never>;
+  /** True if the program is an object. It runs in the caller's thread, since functions cannot be sent to others. */
+  readonly here: boolean;
+};
+
+async function runnableOf(program: ProgramOrModule): Promise<Runnable> {
+  if (typeof program === 'string' || program instanceof URL) {
+    const path = typeof program === 'string' ? program : fileURLToPath(program);
+    return { model: programModel(await openProgram(path)) as Model<never>, here: false };
+  }
+  const origin = { source: { url: '' }, userKernels: undefined, path: '', hash: '' };
+  const input = isOwn(program) ? program.model.input : 'samples';
+  const opened = { program, remarks: [], origin, input };
+  return { model: programModel(opened) as Model<never>, here: true };
+}
+
+/** The same host, except that runs are carried out in the caller's thread. */
+function inThisThread(host: JobHost): JobHost {
+  return {
+    ...host,
+    threads: 1,
+    run(program, request, hooks = {}) {
+      const own = { rank: 0, arena: host.arena, program, request, hooks };
+      return Promise.resolve(runAloneOn(own, host.module, 1));
+    },
+  };
+}
+
+/** Runs `body` with a host for the program. */
+function onProgram<D, T>(
+  job: 'fit' | 'predict',
+  { here }: Runnable,
+  { options, data }: { readonly options: FitOptions; readonly data: D },
+  body: (session: Session, data: D) => Promise<T>,
+): Promise<T> {
+  const asked = { ...options, ownProgram: !here, ...(here && { threads: 1 }) };
+  return onThreads(job, asked, data, (host, session, own) =>
+    body(here ? { ...session, host: inThisThread(host) } : session, own),
+  );
+}
+
+/** The model that a user-defined program has trained. It is plain data. */
+export class ProgramModel {
+  readonly summary: FitSummary;
+  /** Tables by name, each a list of its rows. */
+  readonly tables: TrainedTables;
+  readonly #runnable: Runnable;
+  readonly #fitted: Fitted;
+  readonly #options: FitOptions;
+
+  constructor(runnable: Runnable, fitted: Fitted, options: FitOptions) {
+    this.summary = fitted.summary;
+    this.tables = tablesIn(fitted);
+    this.#runnable = runnable;
+    this.#fitted = keepFitted(this, fitted);
+    this.#options = predictionOptions(options);
+  }
+
+  /** Sums of the last pass, from `ctx.sum`. */
+  get sums(): Metrics {
+    return this.summary.metrics;
+  }
+
+  /** Predictions of the program for each row: a number, or a label. */
+  async predict(data: ProgramData): Promise<AnyLabel[]> {
+    if (Array.isArray(data) && data.length === 0) return [];
+    return this.#on({ data }, async (session, trained, placed) => {
+      const ask = { probabilities: false };
+      const found = await this.#runnable.model.predict(session, trained, placed, ask);
+      if (found.kind === 'numbers') return Array.from(found.values);
+      const classes = (this.#fitted.facts['labels'] ?? this.#fitted.facts['classes']) as AnyLabel[];
+      return found.kind === 'classes' ? Array.from(found.best, (i) => classes[i]!) : [];
+    });
+  }
+
+  /** Evaluates the model on labelled rows: rmse and r2, or accuracy. */
+  score(data: ProgramData, target?: Target): Promise<Metrics> {
+    return this.#on({ data, target, compared: true }, (session, trained, placed) =>
+      this.#runnable.model.evaluate(session, trained, placed),
+    );
+  }
+
+  /** Saves the model like `perpetuum train --out`. */
+  save(directory: string): Promise<void> {
+    return saveFitted(directory, this.#fitted);
+  }
+
+  #on<T>(
+    given: Given,
+    body: (session: Session, trained: TrainedModel, data: never) => Promise<T>,
+  ): Promise<T> {
+    const { model } = this.#runnable;
+    const asked = { options: this.#options, data: given };
+    return onProgram('predict', this.#runnable, asked, async (session, own) => {
+      const trained = putIn(session.host, this.#fitted);
+      checkPredicts(model, trained);
+      const known = { fitted: this.#fitted, trained };
+      const { data } = await placeData({ session, model }, { ...own, known });
+      return body(session, trained, data as never);
+    });
+  }
+}
+
+function tablesIn({ tensors }: Fitted): TrainedTables {
+  const tables = tensors.flatMap(({ values, ...tensor }) => {
+    const { name, shape, files } = tensor;
+    const [rows = 0, columns = 0] = shape;
+    if (files !== undefined) return [[name, filedRows({ ...tensor, files, at: 0 })] as const];
+    if (values instanceof Uint8Array) return [];
+    const row = (r: number) => values.subarray(r * columns, (r + 1) * columns);
+    return [[name, rowList(rows, row)] as const];
+  });
+  return Object.fromEntries(tables);
+}
+
+/**
+ * Trains a program on data. A program that is an object runs in the caller's thread and blocks it, because
+ * functions cannot be sent to threads. A program that is named by its module runs on all cores; each thread loads
+ * the module. The result is the same. @throws ERR_CONFIG for invalid data or options; errors of the program
+ */
+export async function run(program: ProgramOrModule, asked: RunOptions): Promise<ProgramModel> {
+  const { data, target, options = {}, from, ...others } = asked;
+  const fit = { ...others, ...(from !== undefined && { warmStart: from }) };
+  const runnable = await runnableOf(program);
+  const { model } = runnable;
+  const given = { options: fit, data: { data, target } };
+  return onProgram('fit', runnable, given, async (session, own) => {
+    const { host } = session;
+    const common = requestFrom(host, fit);
+    const placed = await placeData({ session, model }, { ...own, from: common.from });
+    const request = { ...common, data: placed.data as never, options };
+    const outcome = await model.train(session, request);
+    const fitted = takeOut(host, outcome, { fit, options, read: placed.read });
+    const { labels } = placed;
+    const facts = labels === undefined ? fitted.facts : { ...fitted.facts, labels };
+    return new ProgramModel(runnable, { ...fitted, facts }, fit);
+  });
+}
+
+/** Reads a saved model of a user's program. @throws ERR_CHECKPOINT */
+export async function loadProgramModel(
+  directory: string,
+  program: ProgramOrModule,
+): Promise<ProgramModel> {
+  return new ProgramModel(await runnableOf(program), await loadFitted(directory, loadModel), {});
+}

@@ -1,0 +1,241 @@
+// Model selection: cross-validation and grid search.
+//
+//     const scores = await crossValidate(new Logistic({ lambda: 1e-3 }), rows, 'churned');
+//     const found = await gridSearch(new Logistic(), { lambda: [1e-4, 1e-3, 1e-2] }, rows, 'churned');
+//     found.model; found.params; found.results;
+import { isRecord, valueOf, type Row } from '../../models/anywhere/cells.ts';
+import { configError, SystemError } from '../../base/errors.ts';
+import { crossSplits, type Split } from '../../models/metrics/splits.ts';
+import { worthOf } from '../../models/metrics/worth.ts';
+import { rowsText } from '../../models/metrics/words.ts';
+import type { Metrics } from '../../models/core/options.ts';
+import { chooseGridMetric } from './grid-metric.ts';
+import { isMissing, type LabelList } from './labels.ts';
+import { rowsOf, takeRows, type Numbers } from './matrix.ts';
+import { isRows, type AnyRow, type ColumnOf } from './rows.ts';
+
+type Data = Numbers | readonly AnyRow[];
+type Target = string | LabelList;
+
+/** A model that can be cross-validated: all but Mf and Lda. */
+export type Estimator<Params, Fitted extends Evaluated> = {
+  readonly params: Params;
+  clone(changes?: Params): Estimator<Params, Fitted>;
+  fit(X: never, y: never): Promise<Fitted>;
+};
+type Evaluated = { score(X: never, y: never): Promise<Metrics> };
+
+export type FoldOptions = {
+  /** Number of folds; default 5. Each fold is evaluated by a model trained on the others. */
+  readonly folds?: number;
+  /**
+   * Keeps the rows of a group, such as one patient's, in the same fold. Either the name of the column with each row's
+   * group, or a list with each row's group.
+   */
+  readonly group?: string | ArrayLike<string | number>;
+  /** Trains on the past and evaluates on the future: the column with the time of each row, or a list of these times. */
+  readonly time?: string | ArrayLike<string | number | Date>;
+  readonly seed?: number;
+  readonly signal?: AbortSignal;
+};
+
+export type GridOptions = FoldOptions & {
+  /**
+   * The metric that compares all candidates. The default is accuracy, r2, inertia or loss, whichever the model reports.
+   * If all candidates have the same regression loss other than the squared error, it is that loss.
+   */
+  readonly by?: string;
+};
+
+const countOf = (X: Data) => (isRows(X) ? X.length : rowsOf(X));
+
+/** The labels that guide the split into folds. Unlabelled data gets its row indices instead. */
+function labelsOf(X: Data, y: Target | undefined): readonly unknown[] {
+  if (typeof y === 'string' && isRows(X)) return X.map((row) => valueOf(row as Row, y));
+  return typeof y === 'object' ? valuesFor(X, y, 'y') : [...Array(countOf(X)).keys()];
+}
+
+/** Values of a column, or the given list. */
+function valuesFor<T>(X: Data, given: string | ArrayLike<T>, option: string): readonly unknown[] {
+  const n = countOf(X);
+  if (typeof given !== 'string') {
+    if (given.length !== n) throw configError(`${option} must have ${n} values`, given.length);
+    return Array.from(given);
+  }
+  if (!isRows(X)) throw configError(`${option} must have a value for each row`, given);
+  const values = X.map((row) => valueOf(row as Row, given));
+  if (values.every((value) => value === undefined)) {
+    throw configError(`${option} must name a column of the rows`, given);
+  }
+  return values;
+}
+
+function groupsFrom(X: Data, { group }: FoldOptions): Int32Array | undefined {
+  if (group === undefined) return undefined;
+  const numbers = new Map<string, number>();
+  return Int32Array.from(valuesFor(X, group, 'group'), (value, row) => {
+    if (typeof value !== 'string' && typeof value !== 'number') {
+      throw configError('group must have a text or a number for each row', `none in row ${row}`);
+    }
+    const name = String(value);
+    numbers.set(name, numbers.get(name) ?? numbers.size);
+    return numbers.get(name)!;
+  });
+}
+
+function timesFrom(X: Data, { time }: FoldOptions): Float64Array | undefined {
+  if (time === undefined) return undefined;
+  return Float64Array.from(valuesFor(X, time, 'time'), (value) => {
+    const when = typeof value === 'string' ? Date.parse(value) : Number(value ?? NaN);
+    if (Number.isFinite(when)) return when;
+    throw configError('time must have a number, a Date or YYYY-MM-DD for each row', value);
+  });
+}
+
+/** Removes a column from a row. The column may be nested, as in `size.width`. */
+function without(row: Row, column: string): Row {
+  const others = Object.entries(row).filter(([name]) => name !== column);
+  return Object.fromEntries(
+    others.map(([name, cell]: [string, unknown]) => {
+      const isAbove = isRecord(cell) && column.startsWith(`${name}.`);
+      return [name, isAbove ? without(cell, column.slice(name.length + 1)) : cell];
+    }),
+  ) as Row;
+}
+
+/** Drops the group column, which cannot generalise to unseen groups. Keeps it if the model ranks within its groups. */
+function withoutGroup(X: Data, { group }: FoldOptions, params: { readonly group?: unknown }): Data {
+  if (typeof group !== 'string' || params.group === group || !isRows(X)) return X;
+  return X.map((row) => without(row as Row, group));
+}
+
+const part = (X: Data, y: Target | undefined, rows: Int32Array) => ({
+  X: isRows(X) ? Array.from(rows, (row) => X[row]!) : takeRows(X, Array.from(rows)),
+  y: typeof y === 'object' ? Array.from(rows, (row) => y[row]!) : y,
+});
+
+/** The error for a fold that leaves one class to train on, though the labels have more; undefined for other folds. */
+function explainSingleClass(labels: readonly unknown[], { train, held }: Split, fold: number) {
+  const listLabels = (rows: Int32Array) =>
+    Array.from(rows, (row) => labels[row]).flatMap((label) =>
+      isMissing(label) ? [] : [String(label)],
+    );
+  const [only, ...others] = new Set(listLabels(train));
+  const tested = listLabels(held);
+  const absent = tested.find((label) => label !== only);
+  if (only === undefined || others.length > 0 || absent === undefined) return undefined;
+  const rows = rowsText(tested.filter((label) => label === absent).length);
+  const rule = `fold ${fold} leaves only the class "${only}" to train on: it holds out the ${rows} of "${absent}"`;
+  const remedy = `add rows of "${absent}", so that each fold has some to train on`;
+  return new SystemError('ERR_DATA', `${rule}\n${remedy}`);
+}
+
+/** Metrics of each fold, by a model that was fitted to the others. `y`: the labels, or the name of their column. */
+export async function crossValidate<
+  Params,
+  Fitted extends Evaluated,
+  R extends AnyRow,
+  const T extends string,
+>(
+  model: Estimator<Params, Fitted>,
+  X: Numbers | readonly R[],
+  y?: ColumnOf<R, T> | LabelList,
+  options: FoldOptions = {},
+): Promise<Metrics[]> {
+  const { folds = 5, seed = 1 } = options;
+  const labels = labelsOf(X, y);
+  const facts = {
+    rows: labels.length,
+    labels,
+    groups: groupsFrom(X, options),
+    times: timesFrom(X, options),
+  };
+  const known = withoutGroup(X, options, model.params as object);
+  const scores: Metrics[] = [];
+  for (const [fold, split] of crossSplits(facts, { folds, seed }).entries()) {
+    options.signal?.throwIfAborted();
+    const [train, test] = [part(known, y, split.train), part(known, y, split.held)];
+    const fitted = await model.fit(train.X as never, train.y as never).catch((error: unknown) => {
+      const isOfData = error instanceof SystemError && error.code === 'ERR_DATA';
+      throw (isOfData && explainSingleClass(labels, split, fold + 1)) || error;
+    });
+    const truth = typeof test.y === 'string' ? undefined : test.y;
+    scores.push(await fitted.score(test.X as never, truth as never));
+  }
+  return scores;
+}
+
+export type GridResult<Params> = {
+  readonly params: Params;
+  /** Means over the folds that have the metric: a fold with one class has no AUC. */
+  readonly metrics: Metrics;
+  readonly folds: readonly Metrics[];
+};
+
+function averageFolds(folds: readonly Metrics[]): Metrics {
+  const names = new Set(folds.flatMap((metrics) => Object.keys(metrics)));
+  return Object.fromEntries(
+    Array.from(names, (name) => {
+      const values = folds.flatMap((metrics) => metrics[name] ?? []);
+      return [name, values.reduce((sum, value) => sum + value, 0) / values.length];
+    }),
+  );
+}
+
+/** All combinations of the grid's values. */
+function* combinations<Params extends object>(
+  grid: Readonly<Record<string, readonly unknown[]>>,
+): Generator<Params> {
+  const [[name, values] = [undefined, []], ...rest] = Object.entries(grid);
+  if (name === undefined) {
+    yield {} as Params;
+    return;
+  }
+  for (const value of values) {
+    for (const others of combinations<Params>(Object.fromEntries(rest))) {
+      yield { [name]: value, ...others };
+    }
+  }
+}
+
+type Grid<Params> = { readonly [K in keyof Params]?: readonly Params[K][] };
+
+type Found<Params, Fitted> = {
+  readonly model: Fitted;
+  readonly params: Params;
+  readonly results: readonly GridResult<Params>[];
+};
+
+/**
+ * Tries all combinations of options by cross-validation and fits the best one to all rows.
+ * @throws ERR_CONFIG for a grid without values or a metric that cannot compare all candidates
+ */
+export async function gridSearch<
+  Params extends object,
+  Fitted extends Evaluated,
+  R extends AnyRow,
+  const T extends string,
+>(
+  model: Estimator<Params, Fitted>,
+  grid: Grid<Params>,
+  X: Numbers | readonly R[],
+  y?: ColumnOf<R, T> | LabelList,
+  options: GridOptions = {},
+): Promise<Found<Params, Fitted>> {
+  const results: GridResult<Params>[] = [];
+  const values = grid as Record<string, readonly unknown[]>;
+  for (const params of combinations<Params>(values)) {
+    const folds = await crossValidate(model.clone(params), X, y, options);
+    results.push({ params, metrics: averageFolds(folds), folds });
+  }
+  if (results.length === 0) throw configError('every option of the grid must have values', 'none');
+  const by = chooseGridMetric(
+    values,
+    results.map(({ metrics }) => metrics),
+    options.by,
+  );
+  const value = ({ metrics }: GridResult<Params>) => worthOf(metrics, by);
+  const { params } = results.reduce((best, one) => (value(one) > value(best) ? one : best));
+  const all = withoutGroup(X, options, model.params);
+  return { model: await model.clone(params).fit(all as never, y as never), params, results };
+}

@@ -1,0 +1,92 @@
+// Strict checks of a service's rows: each must look like a row of the training data.
+import { cellOf, namesIn, valueOf, type Row } from '../../models/anywhere/cells.ts';
+import { SystemError } from '../../base/errors.ts';
+import { readerOf } from '../../data/cells/read.ts';
+import { isMissing } from '../../data/missing.ts';
+import type { Cell } from '../../data/open/tables/cells.ts';
+import type { FeatureColumn, NumberColumn, Schema } from '../../engine/dataset/schema.ts';
+import { truthValues } from '../../base/truths.ts';
+import { columnsIn } from './table-text.ts';
+
+export type RowChecks = {
+  /** Refuses columns and categories that the training data does not have, texts in place of numbers, and unreadable dates. */
+  readonly strict?: boolean;
+};
+
+type Check = (row: Row, place: string) => void;
+
+/** True if a string in a number or date column cannot be parsed, and is not a marker for missing values. */
+export function isUnreadable(column: NumberColumn, schema: Schema, cell: Cell): boolean {
+  if (typeof cell !== 'string') return false;
+  const text = cell.trim();
+  const isGap = isMissing(text) || schema.missingValues?.includes(text) === true;
+  return !isGap && Number.isNaN(readerOf(column, schema)(text));
+}
+
+/** The rule for a cell of a column; undefined if any value is allowed. */
+function ruleOf(
+  feature: FeatureColumn,
+  schema: Schema,
+): ((text: string, cell: Cell) => string | undefined) | undefined {
+  if (feature.part !== undefined) return undefined;
+  switch (feature.kind) {
+    case 'number': {
+      // Texts such as 14:30 and 8.2 kg are valid in columns with times or units.
+      const { unit, times, amounts } = feature.form ?? {};
+      const isText = unit !== undefined || times !== undefined || amounts === true;
+      return (text, cell) =>
+        typeof cell === 'number' || (isText && /\d/.test(text)) ? undefined : 'a number';
+    }
+    case 'truth': {
+      return (text) => (truthValues.has(text) ? undefined : 'true or false');
+    }
+    case 'category':
+    case 'code': {
+      const known = new Set(feature.categories);
+      const some = feature.categories.slice(0, 20).join(', ');
+      return (text) => (known.has(text) ? undefined : `one of ${some}`);
+    }
+    case 'date':
+      return (_, cell) =>
+        isUnreadable(feature, schema, cell) ? 'a date, such as 2021-03-04' : undefined;
+    case 'words':
+      return undefined;
+  }
+}
+
+/** The check of a model's rows; undefined without `strict`. */
+export function checkOf(
+  { facts }: { readonly facts: Readonly<Record<string, unknown>> },
+  { strict = false }: RowChecks,
+): Check | undefined {
+  const schema = facts['schema'] as Schema | undefined;
+  return strict && schema !== undefined ? strictCheck(schema) : undefined;
+}
+
+/** @throws ERR_DATA `row.city must be one of …`, from the returned function */
+function strictCheck(schema: Schema): Check {
+  const { features, leftOut, label } = schema;
+  const rules = features.map((feature) => ruleOf(feature, schema));
+  const others = [...leftOut, ...(label ? [label] : [])].map(({ name }) => name);
+  return (row, place) => {
+    const names = namesIn(row, schema);
+    const known = new Set([...names, ...others]);
+    // A nested object may be null. Its columns then count as missing.
+    const isAbove = (name: string) =>
+      valueOf(row, name) === null && names.some((own) => own.startsWith(`${name}.`));
+    const unknown = columnsIn(row).find((name) => !known.has(name) && !isAbove(name));
+    if (unknown !== undefined) {
+      const rule = `${place}.${unknown} is no column of the training data`;
+      throw new SystemError('ERR_DATA', `${rule}, which has ${[...known].join(', ')}`);
+    }
+    for (const [i, name] of names.entries()) {
+      const cell = cellOf(row, name, place);
+      if (cell === null || cell === undefined || cell === '') continue;
+      const text = String(cell);
+      const rule = rules[i]?.(text.normalize('NFC').trim(), cell);
+      if (rule === undefined) continue;
+      const found = typeof cell === 'string' ? `"${text.slice(0, 40)}"` : text;
+      throw new SystemError('ERR_DATA', `${place}.${name} must be ${rule}, got ${found}`);
+    }
+  };
+}

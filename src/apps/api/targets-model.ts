@@ -1,0 +1,97 @@
+// A fitted model of several targets. It holds an ordinary model of each:
+//
+//     const model = await new RandomForestRegressor().fitTargets(flats, ['price', 'rent']);
+//     await model.predict(others);          // [{ price: 310, rent: 12.4 }, …]
+//     model.of('price').explain();
+import type { Metrics } from '../../models/core/options.ts';
+import { modelsIn } from '../../models/core/targets.ts';
+import { configError } from '../../base/errors.ts';
+import { keepFitted, saveFitted, type Fitted, type FitSummary } from './fitted.ts';
+import type { LabelList } from './labels.ts';
+import type { Numbers } from './matrix.ts';
+import type { AnyRow } from './rows.ts';
+import type { RowChecks } from './strict.ts';
+
+/** A model of one target, such as `ClassModel` and `NumberModel`. */
+export type TargetModel = {
+  predict(X: never, checks?: RowChecks): Promise<readonly unknown[]>;
+  predictOne(row: never, checks?: RowChecks): unknown;
+  score(X: never, y?: never): Promise<Metrics>;
+};
+
+/** A prediction for each target, by its name. */
+export type TargetsSaid<Name extends string, Model> = Readonly<
+  Record<Name, Model extends { readonly classes: readonly (infer L)[] } ? L : number>
+>;
+
+/** Makes the model of one target. */
+type Open<Model> = (fitted: Fitted) => Model;
+
+export class TargetsModel<Name extends string = string, Model extends TargetModel = TargetModel> {
+  readonly targets: readonly Name[];
+  readonly summary: FitSummary;
+  readonly #fitted: Fitted;
+  readonly #models: ReadonlyMap<Name, Model>;
+
+  constructor(fitted: Fitted, open: Open<Model>) {
+    const models = modelsIn(fitted).map(({ name, trained }) => {
+      return [name as Name, open({ ...fitted, ...trained })] as const;
+    });
+    this.targets = models.map(([name]) => name);
+    this.summary = fitted.summary;
+    this.#fitted = keepFitted(this, fitted);
+    this.#models = new Map(models);
+  }
+
+  /** The model of one target, with its probabilities, reports and explanations. @throws ERR_CONFIG for another name */
+  of(target: Name): Model {
+    const found = this.#models.get(target);
+    if (found !== undefined) return found;
+    throw configError(`target must be one of ${this.targets.join(', ')}`, target);
+  }
+
+  /** The predictions for every row. @throws ERR_CONFIG when X lacks columns */
+  async predict<R extends AnyRow>(
+    X: Numbers | readonly R[],
+    checks: RowChecks = {},
+  ): Promise<TargetsSaid<Name, Model>[]> {
+    const said = await this.#each((model) => model.predict(X as never, checks));
+    return (said[0]?.[1] ?? []).map((_, row) => {
+      return Object.fromEntries(said.map(([name, all]) => [name, all[row]]));
+    }) as TargetsSaid<Name, Model>[];
+  }
+
+  /** The predictions for one row, computed synchronously in the caller's thread. */
+  predictOne<R extends AnyRow>(
+    row: R | ArrayLike<number>,
+    checks: RowChecks = {},
+  ): TargetsSaid<Name, Model> {
+    const said = Array.from(this.#models, ([name, model]) => [
+      name,
+      model.predictOne(row as never, checks),
+    ]);
+    return Object.fromEntries(said) as TargetsSaid<Name, Model>;
+  }
+
+  /** Evaluates each target. Its true values are a column of the rows, or the list under its name in `y`. */
+  async score<R extends AnyRow>(
+    X: Numbers | readonly R[],
+    y?: Readonly<Record<Name, LabelList>>,
+  ): Promise<Readonly<Record<Name, Metrics>>> {
+    const scores = await this.#each((model, name) => model.score(X as never, y?.[name] as never));
+    return Object.fromEntries(scores) as Record<Name, Metrics>;
+  }
+
+  /** Calls `ask` for all targets concurrently, so that every model captures the rows at the time of the call. */
+  #each<T>(ask: (model: Model, name: Name) => Promise<T>): Promise<(readonly [Name, T])[]> {
+    const asked = Array.from(this.#models, async ([name, model]) => {
+      return [name, await ask(model, name)] as const;
+    });
+    return Promise.all(asked);
+  }
+
+  /** Saves the model like `perpetuum train --out`; `load` and the command line read it. */
+  save(directory: string): Promise<void> {
+    return saveFitted(directory, this.#fitted);
+  }
+}

@@ -1,0 +1,65 @@
+// Reads the options of a built-in model (from its option table) or of a user's program.
+import { assert } from '../../../base/assert.ts';
+import type { ModelOptions, OptionSpec } from '../../../models/core/options.ts';
+import type { Given } from './option.ts';
+import type { ModelInfo } from './request.ts';
+import { usage } from './values.ts';
+
+type Options = Record<string, number | string | boolean>;
+
+/**
+ * Options of a user's program: `--name value` for declared ones, or `--set name=value`. With --set, numbers and
+ * true/false are parsed, and everything else is a string. The program adds its own defaults.
+ */
+export function ownOptions(
+  settings: readonly string[],
+  program: Pick<ModelInfo, 'options'> | undefined,
+  given: Given,
+): ModelOptions {
+  const options: Options = {};
+  for (const { name } of program?.options ?? []) {
+    const value = given[name];
+    if (value !== undefined && typeof value !== 'object') options[name] = value;
+  }
+  for (const setting of settings) {
+    const [, name, text] = /^([A-Za-z_][\w.-]*)=(.*)$/s.exec(setting) ?? [];
+    if (name === undefined || text === undefined) {
+      throw usage(`--set must be NAME=VALUE, got "${setting}"`, 'for example --set lambda=0.1');
+    }
+    if (Object.hasOwn(options, name)) {
+      throw usage(`--set ${name} must be given once`, 'leave one of them out');
+    }
+    const number = text.trim() === '' ? NaN : Number(text);
+    const boolean = text === 'true' || text === 'false';
+    options[name] = Number.isNaN(number) ? (boolean ? text === 'true' : text) : number;
+  }
+  return options;
+}
+
+/** The given options of a model, and its constant defaults. */
+export function givenOptions(
+  model: { readonly options: readonly OptionSpec[] },
+  given: Given,
+): ModelOptions {
+  const options: Options = {};
+  for (const spec of model.options) {
+    const value = given[spec.name] ?? spec.default;
+    if (value === undefined) continue;
+    assert(typeof value !== 'object', `--${spec.name} is not repeatable`);
+    options[spec.name] = value;
+  }
+  return options;
+}
+
+/** True if --standardize should default to on. Not with --lambda, whose value is meant for unscaled columns. */
+export function areAlike(
+  { options }: { readonly options: readonly OptionSpec[] },
+  given: Given,
+): boolean {
+  const isOption = options.some(({ name, default: usual }) => {
+    return name === 'standardize' && usual === false;
+  });
+  // With --kernel rbf, weights belong to rows, so the penalty does not depend on the columns' units.
+  const isInUnits = given['lambda'] !== undefined && given['kernel'] !== 'rbf';
+  return isOption && given['standardize'] === undefined && !isInUnits;
+}

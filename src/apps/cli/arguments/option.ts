@@ -1,0 +1,107 @@
+// Command options as data, keyed by camelCase name: `joinTimeout` is --join-timeout. The parser, the help and the
+// types of the values are all derived from these tables.
+import { onCommandLine, type OptionSpec } from '../../../models/core/options.ts';
+
+export type CommandOption = Omit<OptionSpec, 'type'> & {
+  /** switch: no value and no --no- form; the others are as in OptionSpec. */
+  readonly type: OptionSpec['type'] | 'switch';
+  /** May be given several times; its value is a list. */
+  readonly repeatable?: true;
+  readonly short?: string;
+  /**
+   * The value of the option if it is typed without one. A numeric option still takes the next argument if that is an
+   * integer. A text option takes a value only as `--name=VALUE`.
+   */
+  readonly alone?: number | string;
+};
+
+/** Related options; `--help all` shows them together. */
+export type OptionGroup = {
+  readonly title: string;
+  readonly options: readonly CommandOption[];
+  readonly note?: string;
+};
+
+export type Options = Readonly<Record<string, Omit<CommandOption, 'name'>>>;
+
+type Value = number | string | boolean | readonly string[];
+
+/** The values that were typed, keyed by the options' command-line names. */
+export type Given = Readonly<Record<string, Value | undefined>>;
+
+/** Values of all options: the given ones, and defaults for the others. */
+export type ValuesOf<O extends Options> = {
+  readonly [Name in keyof O]: O[Name] extends { readonly repeatable: true }
+    ? readonly string[]
+    : O[Name]['default'];
+};
+
+export const valuesOf = <O extends Options>(options: O, given: Given): ValuesOf<O> =>
+  Object.fromEntries(
+    Object.entries(options).map(([name, { repeatable, default: usual }]) => {
+      return [name, given[onCommandLine(name)] ?? (repeatable ? [] : usual)];
+    }),
+  ) as ValuesOf<O>;
+
+type TypedOf<O extends Options> = {
+  readonly [Name in keyof O]?: Exclude<ValuesOf<O>[Name], undefined>;
+};
+
+/** The values that were typed, keyed by the options' camelCase names. */
+export const typedIn = <O extends Options>(options: O, given: Given): TypedOf<O> =>
+  Object.fromEntries(
+    Object.keys(options).flatMap((name) => {
+      const value = given[onCommandLine(name)];
+      return value === undefined ? [] : [[name, value]];
+    }),
+  ) as TypedOf<O>;
+
+export const named = (options: Options): readonly CommandOption[] =>
+  Object.entries(options).map(([name, option]) => ({ name: onCommandLine(name), ...option }));
+
+/** Other ways to write an option, and its default in words. */
+type Rest = Partial<Pick<CommandOption, 'alone' | 'defaultText' | 'short'>>;
+
+/** An option without a value. */
+export const flag = (help: string, rest: Rest = {}) => ({
+  type: 'switch' as const,
+  help,
+  default: false as boolean,
+  ...rest,
+});
+
+/** `--x` or `--no-x`. */
+export const either = (help: string, defaultText: string) => ({
+  type: 'boolean' as const,
+  help,
+  default: undefined as boolean | undefined,
+  defaultText,
+});
+
+export const text = (placeholder: string, help: string, rest: Rest = {}) => ({
+  type: 'text' as const,
+  placeholder,
+  help,
+  default: undefined as string | undefined,
+  ...rest,
+});
+
+/** An option that may be repeated. */
+export const texts = (placeholder: string, help: string) => ({
+  ...text(placeholder, help),
+  repeatable: true as const,
+});
+
+export const commonOptions = named({
+  quiet: flag('no progress; only warnings, errors and the result'),
+  verbose: flag('stacks of errors'),
+  noColor: flag('no colours (also: the environment variable NO_COLOR)'),
+  help: flag('this text', { short: 'h' }),
+  version: flag('the version'),
+});
+
+/** Options that do not exist but that users try, and the advice to give instead. */
+export const takenBy: Readonly<Record<string, string>> = {
+  slurm: 'under srun, perpetuum train joins by itself',
+  kubernetes: 'perpetuum launch --kubernetes N -- train … prints a manifest',
+};

@@ -1,0 +1,138 @@
+// perpetuum predict and perpetuum evaluate: apply a saved model to rows.
+import { byData, choice } from '../../../models/core/options.ts';
+import { listed } from '../../../models/core/unused.ts';
+import { command, idleTexts, jobRequest, writing, type Request, type Typed } from './command.ts';
+import { checkData, inputGroups, inputOf, meansOf, savedModel, typedInput } from './input.ts';
+import { commonOptions, flag, text, texts } from './option.ts';
+import { top } from './recommend.ts';
+import { deadline, json, memory, threads } from './train-options.ts';
+import { usage } from './values.ts';
+
+/** The model, the rows, and how these are read. */
+function rowsOf({ words, given, context }: Typed) {
+  const { modelDirectory, data } = savedModel(words, context, { needs: 'MODELDIR and DATA' });
+  return {
+    modelDirectory,
+    data: checkData(data, `${context} ${modelDirectory}`),
+    ...meansOf(given, data),
+    input: inputOf(given),
+    ...typedInput(given),
+  };
+}
+
+/** The request for `predict --page`: writes an HTML page that predicts in the browser. */
+function pageRequest(
+  typed: Typed,
+  asked: { readonly file: string; readonly title: string | undefined; readonly isSure: boolean },
+): Request {
+  const {
+    words: [modelDirectory, ...rows],
+    context,
+    given,
+  } = typed;
+  if (modelDirectory === undefined || rows.length > 0) {
+    const rule = `${context} --page takes a MODELDIR and no rows`;
+    throw usage(rule, 'the page asks for a table when it is open');
+  }
+  const used = new Set(['page', 'title', 'yes', 'json', ...commonOptions.map(({ name }) => name)]);
+  const idle = Object.keys(given).filter((name) => !used.has(name));
+  const warning = `--page ignores ${listed(idle)}: the page predicts when it is open`;
+  return writing(
+    { given, ...(idle.length > 0 && { warning }) },
+    { modelDirectory, ...asked },
+    async () => (await import('../commands/model-page.ts')).writeModelPage,
+  );
+}
+
+export const predict = command({
+  name: 'predict',
+  summary: 'applies a saved model to new rows',
+  usage: ['predict MODELDIR FILE… [options]', 'predict MODELDIR --page FILE'],
+  about: [
+    'MODELDIR is the folder that perpetuum train --out wrote. Shows ten rows on a terminal, and prints ' +
+      'one prediction a line elsewhere; --as csv and --as jsonl have the names of the rows, too.',
+    '--page writes a file for a browser that predicts tables by itself, without a network.',
+  ],
+  everyday: ['out', 'as', 'probabilities', 'page', 'json'],
+  examples: [
+    'predict churn new.csv --as csv --out predictions.csv',
+    'predict churn --page churn.html',
+  ],
+  options: {
+    out: text('FILE', 'file to write, one prediction a line', { defaultText: 'stdout' }),
+    probabilities: flag('probability of every class instead of the class'),
+    as: byData(
+      choice(
+        'a table with a header, or an object a line: names of rows, prediction, probabilities',
+        ['csv', 'jsonl'],
+      ),
+      'one prediction a line',
+    ),
+    raw: flag(
+      "with --as csv: no apostrophe before a cell that a spreadsheet would compute, such as '=1+1'",
+    ),
+    inverse: flag('pca, nmf, sparse-coding, autoencoders: reconstruct rows from the codes in FILE'),
+    page: text('FILE', 'write a page that predicts by itself, to hand over; takes no FILE of rows'),
+    title: text('TEXT', 'with --page: its heading'),
+    yes: flag('with --page: even if it will have rows of the training data in it'),
+    threads,
+    memory,
+    deadline,
+    json: flag('errors as JSON, too'),
+  },
+  groups: inputGroups,
+  read(typed) {
+    const { out, probabilities, as, raw, inverse, page, title, yes } = typed.options;
+    if (page !== undefined) return pageRequest(typed, { file: page, title, isSure: yes });
+    const alone = title !== undefined ? '--title' : yes ? '--yes' : undefined;
+    if (alone !== undefined)
+      throw usage(`${alone} is for --page FILE`, 'add it, or leave this out');
+    const rows = rowsOf(typed);
+    if (raw && as !== 'csv') {
+      const rule = '--raw is for --as csv: nothing else is changed for spreadsheets';
+      throw usage(rule, 'leave it out');
+    }
+    const how = { out, probabilities, as, raw, inverse };
+    const idle = inverse ? idleTexts(typed.given, ['probabilities'], 'with --inverse') : [];
+    return jobRequest(typed.given, { command: 'predict', ...rows, ...how }, idle);
+  },
+});
+
+export const evaluate = command({
+  name: 'evaluate',
+  summary: 'says how good a saved model is on rows with labels',
+  usage: ['evaluate MODELDIR FILE… [options]'],
+  about: [
+    'MODELDIR is the folder that perpetuum train --out wrote. FILE has the labels, too: the model ' +
+      'is compared with them, and with a plain guess.',
+  ],
+  everyday: ['page', 'json'],
+  examples: ['evaluate churn later.csv', 'evaluate churn later.csv --page churn.html'],
+  options: {
+    page: text('FILE', 'write it as a page with curves, for a browser'),
+    excludeKnown: texts(
+      'DATA',
+      'mf: ratings it was trained on; says how well it recommends others',
+    ),
+    top: { ...top, help: 'mf: items recommended to each user, with --exclude-known' },
+    json,
+    threads,
+    memory,
+    deadline,
+  },
+  groups: inputGroups,
+  read(typed) {
+    const { page: file, excludeKnown: seen, top: most } = typed.options;
+    const rows = rowsOf(typed);
+    if (typed.given['top'] !== undefined && seen.length === 0) {
+      const next = 'name the ratings that the model was trained on';
+      throw usage('--top needs --exclude-known DATA', next);
+    }
+    return jobRequest(typed.given, {
+      command: 'evaluate',
+      ...rows,
+      page: file === undefined ? undefined : { file, command: typed.line },
+      ranking: seen.length === 0 ? undefined : { seen, top: most },
+    });
+  },
+});

@@ -1,0 +1,83 @@
+// The request of a command line, as data.
+import type { Dataset } from '../../../engine/dataset/dataset.ts';
+import type { Job, TrainJob } from '../../../jobs/job.ts';
+import type { JoinOptions } from '../../../jobs/launcher/join.ts';
+import type { Model } from '../../../models/core/model.ts';
+import type { LineListener } from '../../../tools/dashboard/run-lines.ts';
+
+/** The facts about a model that the command line uses. */
+export type ModelInfo = Pick<Model<Dataset>, 'name' | 'summary' | 'options' | 'defaultPasses'> &
+  Partial<
+    Pick<Model<Dataset>, 'formula' | 'purpose' | 'everyday' | 'input' | 'labels' | 'tolerance'>
+  >;
+
+export type View = {
+  readonly json: boolean;
+  /** Shows details of the training, in addition to the model's quality. */
+  readonly details: boolean;
+  readonly quiet: boolean;
+  readonly verbose: boolean;
+  readonly noColor: boolean;
+};
+
+/** Where a training's progress goes besides the terminal: log, dashboard and profile. */
+export type WatchRequest = {
+  /** Folder for the log of the run. */
+  readonly log?: string;
+  /** Port of the dashboard; 0: a free one. */
+  readonly dashboard?: number;
+  /** File that stores the token in the dashboard's URL. */
+  readonly tokenFile?: string;
+  /** An extra listener, set by the calling command. */
+  readonly also?: LineListener;
+  /** Folder for the files of a profile. */
+  readonly profile?: string;
+};
+
+export type JobRequest = {
+  readonly kind: 'job';
+  readonly job: Job;
+  /** For a training: how it joins other hosts. `threads` is the value of --threads, if it was given. */
+  readonly join?: JoinOptions;
+  readonly threads: number | undefined;
+  readonly watch?: WatchRequest;
+  readonly deadlineMs: number | undefined;
+  readonly view: View;
+  /** Warnings about options that have no effect. */
+  readonly warnings?: readonly string[];
+};
+
+export type TrainingRequest = JobRequest & { readonly job: TrainJob };
+
+/** The hosts of perpetuum launch, and how they are started. */
+export type Launch = {
+  /** Where the hosts come from: this machine, a list, a file, or a Kubernetes cluster. */
+  readonly hosts:
+    | { readonly kind: 'local'; readonly size: number }
+    | { readonly kind: 'list'; readonly text: string }
+    | { readonly kind: 'file'; readonly path: string }
+    | {
+        readonly kind: 'kubernetes';
+        readonly size: number;
+        readonly image: string;
+        readonly claim: string;
+        readonly isPlainJob: boolean;
+      };
+  readonly port: number | undefined;
+  readonly secret: string | undefined;
+  readonly insecure: boolean;
+  readonly ssh: string;
+  readonly dryRun: boolean;
+  /** Default: `limits.restartsDefault` if there are checkpoints or spare hosts, else 0. */
+  readonly maxRestarts?: number | undefined;
+  /** Number of spare hosts: the last ones of the list, which take the places of lost ones. */
+  readonly spares?: number | undefined;
+  /** The unchanged arguments of the training. */
+  readonly line: readonly string[];
+};
+
+export type LaunchRequest = {
+  readonly kind: 'launch';
+  readonly launch: Launch;
+  readonly train: TrainingRequest;
+};

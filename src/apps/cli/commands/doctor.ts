@@ -1,0 +1,241 @@
+// perpetuum doctor: checks whether this machine can run perpetuum, and how it could be faster.
+import { execFileSync } from 'node:child_process';
+import { statfsSync } from 'node:fs';
+import { cpus, freemem, totalmem } from 'node:os';
+import { readSystem } from '../../../base/allowance.ts';
+import { addressSpaceRemedy } from '../../../base/address-space.ts';
+import { SystemError, toFault, type Fault } from '../../../base/errors.ts';
+import { bytesText } from '../../../base/format.ts';
+import { limits } from '../../../base/limits.ts';
+import { usableCores } from '../../../base/cores.ts';
+import { defaultThreads } from '../../../base/threads.ts';
+import { hostFlags, relaxedSimd } from '../../../jobs/launcher/fork-host.ts';
+import { guard } from '../../../jobs/launcher/guardian.ts';
+import type { Renderer } from '../../../jobs/launcher/renderer.ts';
+import { chooseVariant, compileKernels } from '../../../engine/memory/kernels.ts';
+import { parse } from '../arguments/parse.ts';
+import type { Environment } from '../environment.ts';
+import { exampleData } from './demo.ts';
+
+/** `bad`: perpetuum cannot run here; `advice`: it could run better. */
+export type Check = {
+  readonly state: 'ok' | 'advice' | 'bad';
+  readonly what: string;
+  readonly found: string;
+  readonly advice?: string;
+};
+
+const nodeMinimum = [20, 19] as const;
+const freeDiskBytes = 1e9;
+const freeMemoryBytes = 1e9;
+
+function attempt(what: string, advice: string, probe: () => string): Check {
+  try {
+    return { state: 'ok', what, found: probe() };
+  } catch (error) {
+    return { state: 'bad', what, found: `no: ${(error as Error).message}`, advice };
+  }
+}
+
+export function checkNode(version: string): Check {
+  const [major = 0, minor = 0] = version.split('.').map(Number);
+  const enough = major > nodeMinimum[0] || (major === nodeMinimum[0] && minor >= nodeMinimum[1]);
+  const what = 'Node.js';
+  if (enough) return { state: 'ok', what, found: version };
+  const advice = `install Node.js ${nodeMinimum.join('.')} or newer`;
+  return { state: 'bad', what, found: version, advice };
+}
+
+function checkCores(): Check {
+  const cores = usableCores();
+  const model = cpus()[0]?.model.trim() ?? 'unknown processor';
+  const threads = defaultThreads();
+  const slow = threads < cores ? `, ${threads} threads by default` : '';
+  return { state: 'ok', what: 'cores', found: `${cores} usable${slow}, ${model}` };
+}
+
+/** Bytes of free pages and caches on macOS, from the output of `vm_stat`. */
+export function reclaimable(text: string): number | undefined {
+  const page = Number(/page size of (\d+) bytes/.exec(text)?.[1]);
+  const pages = (kind: string) =>
+    Number(new RegExp(`^Pages ${kind}: +(\\d+)`, 'm').exec(text)?.[1]);
+  const kinds = ['free', 'inactive', 'speculative', 'purgeable'];
+  const bytes = page * kinds.reduce((sum, kind) => sum + (pages(kind) || 0), 0);
+  return bytes > 0 ? bytes : undefined;
+}
+
+/** Bytes available to programs. Respects a container's memory limit. */
+function availableMemory(): number {
+  if (process.platform !== 'darwin') return process.availableMemory();
+  try {
+    const options = { encoding: 'utf8', timeout: 1000 } as const;
+    return reclaimable(execFileSync('/usr/bin/vm_stat', options)) ?? freemem();
+  } catch {
+    return freemem();
+  }
+}
+
+/** process.constrainedMemory is missing in the types of Node 20; 0 means no limit. */
+function memoryLimit(): number {
+  const limit = process.constrainedMemory?.() ?? 0;
+  return limit > 0 && limit < totalmem() ? limit : totalmem();
+}
+
+function checkMemory(): Check {
+  const free = availableMemory();
+  const found = `${bytesText(memoryLimit())}, ${bytesText(free)} free`;
+  if (free >= freeMemoryBytes) return { state: 'ok', what: 'memory', found };
+  return { state: 'advice', what: 'memory', found, advice: 'close other programs' };
+}
+
+// (module (func (result v128) i32.const 0 i8x16.splat))
+const SIMD_PROBE = Uint8Array.of(
+  ...[0, 97, 115, 109, 1, 0, 0, 0, 1, 5, 1, 96, 0, 1, 123],
+  ...[3, 2, 1, 0, 10, 8, 1, 6, 0, 65, 0, 253, 15, 11],
+);
+
+function checkSimd(): Check {
+  const update = 'use a processor and a Node.js that have WebAssembly SIMD';
+  return attempt('SIMD', update, () => {
+    if (!WebAssembly.validate(SIMD_PROBE)) throw new Error('refused by this Node.js');
+    return 'yes, 128 bits';
+  });
+}
+
+function checkRelaxed(): Check {
+  const what = 'relaxed SIMD';
+  const variant = attempt(what, 'unset PERPETUUM_KERNELS', () =>
+    chooseVariant({
+      reproducible: false,
+      ...(hostFlags.includes(relaxedSimd) && { relaxed: true }),
+    }),
+  );
+  if (variant.state === 'bad' || variant.found === 'relaxed') {
+    return { ...variant, found: variant.found === 'relaxed' ? 'yes' : variant.found };
+  }
+  const advice =
+    'a newer Node.js, and the package from npm, have fused multiply-add; unset PERPETUUM_KERNELS if it is set';
+  return { state: 'advice', what, found: `no: ${variant.found} kernels`, advice };
+}
+
+function checkKernels(): Check {
+  return attempt('kernels', 'build or install perpetuum again', () => {
+    compileKernels('release');
+    return 'compiled';
+  });
+}
+
+function checkSharedMemory(): Check {
+  return attempt('shared memory', addressSpaceRemedy, () => {
+    const pages = limits.memoryBytes / 65536;
+    // Pages take no memory until they are written, and the space is freed at once.
+    const memory = new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true });
+    return `${memory.buffer.byteLength / 2 ** 30} GiB can be reserved`;
+  });
+}
+
+const hugePagesPath = '/sys/kernel/mm/transparent_hugepage/enabled';
+
+/**
+ * Checks Linux's setting of huge pages, such as `always [madvise] never`, where brackets mark the active mode.
+ * WebAssembly memory gets huge pages only with `always`.
+ */
+export function checkHugePages(setting: string | undefined): Check {
+  const what = 'huge pages';
+  const chosen = /\[(\w+)\]/.exec(setting ?? '')?.[1];
+  if (chosen === undefined) return { state: 'ok', what, found: 'not a setting of this system' };
+  if (chosen === 'always') return { state: 'ok', what, found: 'always' };
+  const advice = `large sparse models run up to 3 times faster with: echo always > ${hugePagesPath}`;
+  return { state: 'advice', what, found: chosen, advice };
+}
+
+function checkDisk(): Check {
+  return attempt('free disk', 'start in a folder that exists and can be read', () => {
+    const { bavail, bsize } = statfsSync(process.cwd());
+    const found = `${bytesText(bavail * bsize)} in this folder`;
+    return bavail * bsize < freeDiskBytes ? `${found}: models may not fit` : found;
+  });
+}
+
+/** `train` trains a model and returns its description. */
+export async function checkTraining(train: () => Promise<string>): Promise<Check> {
+  const what = 'training';
+  try {
+    return { state: 'ok', what, found: await train() };
+  } catch (thrown) {
+    const [found = '', ...advice] = (thrown as Error).message.split('\n');
+    return { state: 'bad', what, found, ...(advice.length > 0 && { advice: advice.join(' ') }) };
+  }
+}
+
+/** Deadline of the trial training. */
+const trialMs = 60_000;
+
+/**
+ * Trains a small model like `train`, in a host process and on its threads, to check that everything works together.
+ * Returns a description of the training. @throws the error that `train` would report
+ */
+async function trainTrial({ models, startHost, streams }: Environment): Promise<string> {
+  const line = ['train', 'mlr', exampleData('digits.csv.gz'), '--passes', '5'];
+  const request = parse(line, models);
+  let said: string | undefined;
+  let fault: Fault = toFault('the host process ended without a result');
+  const silent = () => undefined;
+  const renderer: Renderer = {
+    show: silent,
+    foreign: silent,
+    tick: silent,
+    remark: silent,
+    result(done) {
+      if (done.command !== 'train') return;
+      const { threads, seconds } = done.result;
+      said = `${line[1]} on ${threads} ${threads === 1 ? 'thread' : 'threads'}`;
+      said += ` in ${seconds.total.toFixed(1)} s`;
+    },
+    failure(found) {
+      fault = found;
+    },
+  };
+  if (request.kind === 'job') {
+    await guard({ job: request.job, deadlineMs: trialMs, renderer, startHost, streams });
+  }
+  if (said !== undefined) return said;
+  throw new SystemError(fault.code, `${fault.code} ${fault.message}`);
+}
+
+export function runChecks(): readonly Check[] {
+  return [
+    checkNode(process.versions.node),
+    checkCores(),
+    checkMemory(),
+    checkSimd(),
+    checkRelaxed(),
+    checkSharedMemory(),
+    checkKernels(),
+    // The file exists only on Linux, and only if its kernel supports huge pages.
+    checkHugePages(readSystem(hugePagesPath)),
+    checkDisk(),
+  ];
+}
+
+export function doctorText(checks: readonly Check[]): string {
+  const marks = { ok: 'ok', advice: 'hint', bad: 'BAD' };
+  const rows = checks.map(({ state, what, found, advice }) => {
+    const more = advice === undefined ? '' : `${' '.repeat(22)}${advice}\n`;
+    return `${marks[state].padEnd(6)}${what.padEnd(16)}${found}\n${more}`;
+  });
+  const bad = checks.filter((check) => check.state === 'bad').length;
+  const verdict =
+    bad === 0 ? 'This machine can run perpetuum.' : `${bad} of ${checks.length} checks failed.`;
+  return `${rows.join('')}\n${verdict}\n`;
+}
+
+export function isReady(checks: readonly Check[]): boolean {
+  return checks.every((check) => check.state !== 'bad');
+}
+
+export async function runDoctor(_: object, environment: Environment): Promise<number> {
+  const checks = [...runChecks(), await checkTraining(() => trainTrial(environment))];
+  environment.streams.out.write(doctorText(checks));
+  return isReady(checks) ? 0 : 1;
+}

@@ -1,0 +1,63 @@
+// perpetuum predict MODELDIR --page FILE: writes a standalone HTML page that embeds the model and predicts with it.
+import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { openAny } from '../../../models/anywhere/all-models.ts';
+import { refuse, SystemError } from '../../../base/errors.ts';
+import { writeWhole } from '../../../base/files/file.ts';
+import { requireOne } from '../../../models/core/targets.ts';
+import { canHavePage, hasRows, modelPage } from '../../../jobs/model-page.ts';
+import { cardName, weightsName } from '../../../models/store/model-folder.ts';
+import { parseCard, type ModelCard } from '../../../models/store/card.ts';
+import { pageText } from '../results/written.ts';
+
+type ModelPageRequest = {
+  readonly modelDirectory: string;
+  readonly file: string;
+  readonly title: string | undefined;
+  /** True if the user agrees that rows of the training data may be in the page. */
+  readonly isSure: boolean;
+};
+
+function read(path: string): Buffer {
+  try {
+    return readFileSync(path);
+  } catch (cause) {
+    const next = 'MODELDIR is the folder that perpetuum train --out wrote';
+    throw new SystemError('ERR_CHECKPOINT', `${path} cannot be read: ${next}`, { cause });
+  }
+}
+
+/** The files of a saved model. @throws ERR_CHECKPOINT */
+function readModel(directory: string): { readonly card: ModelCard; readonly weights: Buffer } {
+  const [path, file] = [join(directory, cardName), join(directory, weightsName)];
+  const { card } = parseCard(path, read(path).toString());
+  const weights = read(file);
+  if (createHash('sha256').update(weights).digest('hex') === card.modelHash)
+    return { card, weights };
+  const rule = `${file} is not the one that ${cardName} was written for`;
+  throw new SystemError('ERR_CHECKPOINT', `${rule}: train and save the model again`);
+}
+
+/** @throws ERR_CONFIG unless the model was trained on a table with column names */
+function checkColumns(card: ModelCard, directory: string): void {
+  if (canHavePage(card)) return;
+  const rule = `--page: ${directory} was trained on columns without names, which a page cannot find in a table`;
+  refuse(`${rule}\ntrain it on a file that begins with a line of names`);
+}
+
+/** Writes the page; returns a line for the terminal. @throws ERR_CONFIG, ERR_CHECKPOINT, ERR_LIMIT */
+export async function writeModelPage(request: ModelPageRequest): Promise<string> {
+  const { modelDirectory, file, isSure } = request;
+  const { card, weights } = readModel(modelDirectory);
+  requireOne(card.facts, '--page');
+  checkColumns(card, modelDirectory);
+  if (hasRows(card) && !isSure) {
+    const rule = `--page: a model of ${card.model} has rows of its training data in it, and so would the page`;
+    throw new SystemError('ERR_CONFIG', `${rule}; --yes writes it all the same`);
+  }
+  // Checked here: otherwise only the readers of the page would learn that its model cannot be opened.
+  openAny(card, weights);
+  await writeWhole(file, `--page ${file}`, [modelPage(card, weights, request.title)]);
+  return pageText(file, ', or send it to somebody');
+}

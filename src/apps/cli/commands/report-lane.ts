@@ -1,0 +1,50 @@
+// A lane is a child process of perpetuum report (actors/lane.ts). It receives command lines, and returns their output.
+// Trainings run without threads here, which does not change their results.
+import { assert } from '../../../base/assert.ts';
+import { toFault } from '../../../base/errors.ts';
+import type { Job } from '../../../jobs/job.ts';
+import { runJob } from '../../../jobs/run-job.ts';
+import { catalogue } from '../../../models/catalogue.ts';
+import type { FromLane, ToLane } from '../../../tools/report/lane.ts';
+import { parse } from '../arguments/parse.ts';
+import { modelsFor } from '../program-options.ts';
+import { Renderer, type Screen } from '../render.ts';
+
+/** Output of the command line with --json. @throws its error */
+async function textOf(args: readonly string[]): Promise<string> {
+  const line = [...args, '--json', '--quiet'];
+  const request = parse(line, await modelsFor(line, catalogue));
+  assert(request.kind === 'job', 'runs of the report are jobs');
+  const { createInlineHost: makeHost } = await import('../../../jobs/inline-host.ts');
+  const job: Job = request.job.command === 'train' ? { ...request.job, threads: 1 } : request.job;
+  let text = '';
+  const screen: Screen = {
+    out: (more) => void (text += more),
+    err: () => undefined,
+    terminal: false,
+    color: false,
+    columns: () => 80,
+    nowMs: () => performance.now(),
+  };
+  const renderer = new Renderer(screen, request.view);
+  const { signal } = new AbortController();
+  const done = await runJob(job, {
+    signal,
+    makeHost,
+    // Events of schedules are left out, because they come several times a second.
+    onEvent: (event) => event.kind === 'schedule' || renderer.show(event),
+  });
+  renderer.result(done, job);
+  return text;
+}
+
+/** Answers the parent's requests until the parent ends this process. */
+export function serveLane(): void {
+  const answer = (message: FromLane) => process.send?.(message);
+  process.on('message', ({ args }: ToLane) => {
+    textOf(args).then(
+      (text) => answer({ kind: 'text', text }),
+      (thrown: unknown) => answer({ kind: 'fault', fault: toFault(thrown) }),
+    );
+  });
+}

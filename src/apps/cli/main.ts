@@ -1,0 +1,61 @@
+#!/usr/bin/env node
+// Entry point of the command `perpetuum`. It starts a job's host process first; the rest of the command line is
+// loaded and parsed while that process starts.
+import { existsSync } from 'node:fs';
+import { warningSignals } from '../../base/signals.ts';
+import { loadCompiled } from '../../base/compiled.ts';
+import { areSmall } from '../../base/small-files.ts';
+import { threadlessBytes } from '../../jobs/small.ts';
+import { forkAhead, forkHost } from '../../jobs/launcher/fork-host.ts';
+
+// Ignore the warning signals of batch systems first of all: unhandled, they open Node's debugger or end the process.
+// Long commands handle these signals (src/jobs/launcher/terminal.ts).
+for (const name of warningSignals) process.on(name, () => undefined);
+
+declare const PERPETUUM_PROGRAM: string;
+
+/** Commands that need a host process. */
+const hosted = [
+  'train',
+  'predict',
+  'evaluate',
+  'recommend',
+  'topics',
+  'explain',
+  'convert',
+  'simulate',
+  'replay',
+  'demo',
+  'doctor',
+];
+
+/** Maximum number of host processes started ahead. More would only slow each other down. */
+const aheadMax = 4;
+
+const argv = process.argv.slice(2);
+const hostEntry = new URL('./host-actor.cjs', import.meta.url);
+const asksOnly = argv.some((argument) =>
+  ['--help', '-h', '--version', '--dry-run'].includes(argument),
+);
+/** The arguments that name existing files. Their size decides whether the job is small, and needs no process. */
+const files = argv.filter((word) => existsSync(word));
+const [command = '', model] = argv;
+const most = threadlessBytes({ command, model });
+const isSmall = command !== 'launch' && files.length > 0 && areSmall(files, most);
+
+/** Guesses how many host processes the command will need. Unused ones are ended later. */
+function hostsNeeded(): number {
+  if (asksOnly || isSmall) return 0;
+  if (command !== 'launch') return hosted.includes(command) ? 1 : 0;
+  const local = Number(argv[argv.indexOf('--local') + 1]);
+  return Number.isInteger(local) && local > 0 ? Math.min(local, aheadMax) : 0;
+}
+
+const ahead = forkAhead(() => forkHost(hostEntry), hostsNeeded());
+const program = loadCompiled<typeof import('../../../actors/program.ts')>(
+  new URL('./program.cjs', import.meta.url),
+  PERPETUUM_PROGRAM,
+  isSmall ? 'job' : 'guardian',
+);
+process.once('exit', program.keep);
+await program.exports.runProcess({ argv, hostEntry, ahead, variables: process.env });

@@ -1,0 +1,295 @@
+// Prints a run: progress and messages on standard error, results on standard output.
+//
+//   terminal   a line at the bottom, or the block of a training, rewritten in place (standing.ts)
+//   pipe       at most one plain line a second, and the last one
+import type { Fault } from '../../base/errors.ts';
+import type { Job, JobDone, JobEvent } from '../../jobs/job.ts';
+import type { View } from './arguments/request.ts';
+import { bytesText, secondsText, valuesText } from '../../base/format.ts';
+import type { BlockView } from '../../tools/dashboard/block.ts';
+import { printable, printableLines } from '../../base/printable.ts';
+import { hanging, widthMax } from './results/aligned.ts';
+import { resultJson, resultText } from './result.ts';
+import { Standing } from './standing.ts';
+
+export type Screen = {
+  out(text: string): void;
+  err(text: string): void;
+  /** Standard output is a terminal, so control characters in users' texts must be escaped. */
+  readonly outTerminal?: boolean;
+  /** Name of the executable in suggested commands, if not `perpetuum`: `npx perpetuum`. */
+  readonly program?: string | undefined;
+  /** Standard error is a terminal that can rewrite a line. */
+  readonly terminal: boolean;
+  readonly color: boolean;
+  columns(): number;
+  nowMs(): number;
+};
+
+const rewriteEveryMs = 200;
+const lineEveryMs = 1000;
+
+/** A few lines with the state of a run, each of at most `width` characters. */
+export type Block = {
+  lines(view: BlockView): readonly string[];
+};
+
+type Tint = 'red' | 'yellow';
+const tints: Readonly<Record<Tint, string>> = { red: '\x1b[31m', yellow: '\x1b[33m' };
+
+type FailureLook = {
+  readonly verbose: boolean;
+  readonly color: boolean;
+  /** Line width in characters. Undefined means no wrapping, for output that programs read. */
+  readonly width?: number;
+};
+
+/** `perpetuum: ERR_DATA file:3:7: …`, the remedy below it, and the stack if it helps. */
+export function failureText(
+  fault: Fault,
+  { verbose, color, width = Infinity }: FailureLook,
+): string {
+  const [first = '', ...hints] = fault.message.split('\n').map(printable);
+  const wrong = hanging('perpetuum: ', `${fault.code} ${first}`, width);
+  const lines = [
+    color ? wrong.replace(fault.code, `${tints.red}${fault.code}\x1b[0m`) : wrong,
+    // Commands are indented further, and are not wrapped.
+    ...hints.map((hint) => (hint.startsWith(' ') ? `  ${hint}` : hanging('  ', hint, width))),
+  ];
+  const withStack = verbose || fault.code === 'ERR_INTERNAL';
+  if (withStack && fault.stack !== undefined) {
+    const frames = fault.stack.split('\n').filter((line) => /^\s+at /.test(line));
+    lines.push(...frames.map(printable));
+  }
+  return `${lines.join('\n')}\n`;
+}
+
+/** Characters that fit into a line of the terminal after `before`; undefined for a pipe. */
+export function lineWidth({ terminal, columns }: Screen, before = ''): { width?: number } {
+  return terminal ? { width: Math.min(columns(), widthMax) - before.length } : {};
+}
+
+/** Escapes control characters in users' texts, except line breaks and tabs. */
+const onTerminal = (text: string) => text.replace(/[^\n\t]+/g, printable);
+
+/** `printable` is needed because JSON.stringify does not escape DEL, C1 and direction marks. */
+const jsonLine = (value: object) => `${printable(JSON.stringify(value))}\n`;
+
+/** The error event of `--json`. */
+export function failureJson(fault: Fault, exitCode: number): string {
+  const { code, message } = fault;
+  return jsonLine({ event: 'error', code, message, exitCode });
+}
+
+/** Names the thread that printed a program's output. Every line gets this prefix, so that tables stay aligned. */
+function speakerOf({ thread, scheduler }: Extract<JobEvent, { kind: 'log' }>): string {
+  return scheduler === true ? '[scheduler] ' : `[worker ${thread}] `;
+}
+
+function restartFacts({
+  restart,
+  restartsMax,
+  hosts,
+  text,
+}: Extract<JobEvent, { kind: 'restart' }>) {
+  return { restart, restartsMax, hosts, reason: text.split('\n')[0] };
+}
+
+export class Renderer {
+  readonly #screen: Screen;
+  readonly #view: View;
+  readonly #beganMs: number;
+  /** Makes the progress line for an elapsed time; undefined if there is no progress yet. */
+  #line: ((elapsed: string) => string) | undefined;
+  /** The line has changes that were not shown. */
+  #fresh = false;
+  #drawnAtMs = -Infinity;
+  /** If set, this block is shown instead of the progress line. */
+  #block: Block | undefined;
+  readonly #standing = new Standing();
+
+  constructor(screen: Screen, view: View) {
+    this.#screen = screen;
+    this.#view = view;
+    this.#beganMs = screen.nowMs();
+  }
+
+  /** `from`: name of the reporting host, which precedes every line. */
+  show(event: JobEvent, from = ''): void {
+    const { json, quiet } = this.#view;
+    switch (event.kind) {
+      case 'load': {
+        const { bytesDone, bytesTotal } = event;
+        const text = `loading ${bytesText(bytesDone)} of ${bytesText(bytesTotal)}`;
+        return this.#progress((elapsed) => `${text}, ${elapsed}`);
+      }
+      case 'progress': {
+        const { clock, values } = event;
+        if (json) this.#json({ event: 'clock', clock, ...values });
+        const text = `clock ${clock}, ${valuesText(values)}`;
+        return this.#progress((elapsed) => `${text}, ${elapsed}`);
+      }
+      case 'schedule': {
+        const { kind, ...phase } = event;
+        return json ? this.#json({ event: kind, ...phase }) : undefined;
+      }
+      case 'facts':
+        this.#settle();
+        return quiet ? undefined : this.#above(`${printableLines(event.text)}\n`);
+      case 'restart':
+        if (json) this.#json({ event: event.kind, ...restartFacts(event) });
+        return this.show({ kind: 'warning', text: event.text }, from);
+      case 'warning': {
+        const text = printableLines(event.text);
+        return this.#above(`${from}perpetuum: ${this.#tint('yellow', 'warning')}: ${text}\n`);
+      }
+      case 'log':
+        return this.#above(`${event.line.replace(/^/gm, () => from + speakerOf(event))}\n`);
+      case 'status':
+        return this.#block && this.#news();
+      case 'listening':
+      case 'profile':
+      case 'saved':
+      case 'finished':
+        return;
+      case 'output':
+        return this.#out(this.#screen.outTerminal ? onTerminal(event.text) : event.text);
+    }
+  }
+
+  /** True if progress is rewritten in place. */
+  get isLive(): boolean {
+    return this.#screen.terminal && !this.#view.quiet;
+  }
+
+  /** Shows `block` at the bottom of the terminal from now on, until there is a result. */
+  follow(block: Block): void {
+    this.#block = block;
+  }
+
+  /** Clears the progress until there is something new, or until the next tick. */
+  clear(): void {
+    if (this.#screen.terminal) this.#screen.err(this.#standing.end());
+  }
+
+  /** Prints a message of the command line itself. */
+  note(text: string): void {
+    if (!this.#view.quiet) this.#above(`${printableLines(text)}\n`);
+  }
+
+  /** Prints an additional result, such as a profile. Like the job's own result, it is not hidden by --quiet. */
+  print(text: string, event: object): void {
+    if (this.#view.json) this.#json(event);
+    else this.#screen.out(`\n${printableLines(text)}`);
+  }
+
+  /** Prints output of the host process itself, unchanged. */
+  foreign(text: string): void {
+    this.#above(text);
+  }
+
+  /** Called about every second: the elapsed time advances even if nothing happens. */
+  tick(): void {
+    if (this.#fresh || this.#screen.terminal) this.#draw();
+  }
+
+  result(done: JobDone, job: Job): void {
+    this.#end();
+    if (this.#view.json) for (const line of resultJson(done)) this.#json(line);
+    else {
+      const { details, quiet } = this.#view;
+      const { program } = this.#screen;
+      const look = { width: Math.min(this.#screen.columns(), widthMax), details, quiet, program };
+      this.#screen.out(printableLines(resultText(done, job, look)));
+    }
+    if (done.command === 'predict' && done.out !== null) {
+      this.note(`${done.rows} predictions written to ${done.out}`);
+    }
+    if (done.command === 'recommend' && done.out !== null) {
+      this.note(`recommendations written to ${done.out}`);
+    }
+  }
+
+  /** Prints why a run ends with a nonzero exit code, even though it has a result. */
+  remark(fault: Fault, from = ''): void {
+    this.#end();
+    const { verbose } = this.#view;
+    const { color } = this.#screen;
+    const text = failureText(fault, { verbose, color, ...lineWidth(this.#screen, from) });
+    this.#above(text.replace(/^(?=.)/gm, () => from));
+  }
+
+  failure(fault: Fault, exitCode: number, from = ''): void {
+    this.remark(fault, from);
+    const { json } = this.#view;
+    if (json) this.#screen.out(failureJson(fault, exitCode));
+  }
+
+  #json(value: object): void {
+    this.#out(jsonLine(value));
+  }
+
+  /** If both streams go to one terminal, results are printed above the progress, too. */
+  #out(text: string): void {
+    const { terminal, outTerminal, out, err } = this.#screen;
+    if (!terminal || outTerminal !== true) return out(text);
+    err(this.#standing.end());
+    out(text);
+    if (text.endsWith('\n')) this.#draw();
+  }
+
+  #tint(tint: Tint, text: string): string {
+    return this.#screen.color ? `${tints[tint]}${text}\x1b[0m` : text;
+  }
+
+  #progress(line: (elapsed: string) => string): void {
+    this.#line = line;
+    this.#news();
+  }
+
+  /** Redraws the progress, throttled. */
+  #news(): void {
+    this.#fresh = true;
+    const every = this.#screen.terminal ? rewriteEveryMs : lineEveryMs;
+    if (this.#screen.nowMs() - this.#drawnAtMs >= every) this.#draw();
+  }
+
+  #draw(): void {
+    const lines = this.#lines();
+    if (lines.length === 0) return;
+    this.#fresh = false;
+    this.#drawnAtMs = this.#screen.nowMs();
+    this.#screen.err(this.#screen.terminal ? this.#standing.draw(lines) : `${lines[0]}\n`);
+  }
+
+  /** The progress lines to show at the bottom of the terminal. */
+  #lines(): readonly string[] {
+    if (this.#view.quiet) return [];
+    const seconds = (this.#screen.nowMs() - this.#beganMs) / 1000;
+    const width = Math.max(1, this.#screen.columns() - 1);
+    const { color, terminal } = this.#screen;
+    if (this.#block !== undefined) return this.#block.lines({ width, color, seconds });
+    const line = this.#line?.(secondsText(seconds));
+    if (line === undefined) return [];
+    return [terminal ? line.slice(0, width) : line];
+  }
+
+  /** Ends a stage of the job. A pipe gets the stage's last progress line. */
+  #settle(): void {
+    if (!this.#screen.terminal && this.#fresh) this.#draw();
+    this.#line = undefined;
+    this.#fresh = false;
+  }
+
+  #end(): void {
+    this.#settle();
+    this.#block = undefined;
+    this.clear();
+  }
+
+  /** Writes `text` above the progress, which is drawn again below it. */
+  #above(text: string): void {
+    const { terminal, err } = this.#screen;
+    err(terminal ? this.#standing.above(text, this.#lines()) : text);
+  }
+}

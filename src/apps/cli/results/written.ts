@@ -1,0 +1,44 @@
+// Says which files a job has written beside its result.
+import { shellText } from '../../../base/format.ts';
+import type { JobDone } from '../../../jobs/job.ts';
+
+export const pageText = (page: string, more = '') =>
+  `page: open ${shellText(page)} in a browser${more}\n`;
+
+type Written = {
+  readonly page?: string | undefined;
+  /** Number of documents whose text is in the page. */
+  readonly quoted?: number | undefined;
+  readonly file?: string | undefined;
+};
+
+function writtenBy(done: JobDone): Written {
+  switch (done.command) {
+    case 'train':
+      return done.result.topics ?? {};
+    case 'topics':
+      return done.listing;
+    case 'explain':
+      return { page: done.explanation.page, file: done.explanation.rows };
+    case 'evaluate':
+      return { page: done.page };
+    case 'convert':
+      return { file: done.to };
+    case 'predict':
+    case 'recommend':
+    case 'inspect':
+    case 'simulate':
+    case 'replay':
+      return {};
+  }
+}
+
+export function writtenText(done: JobDone): string {
+  const { page, quoted, file } = writtenBy(done);
+  const texts = quoted === undefined ? '' : `; it shows how ${quoted} of the texts begin`;
+  const lines = [
+    page === undefined ? '' : pageText(page, texts),
+    file === undefined ? '' : `written: ${file}\n`,
+  ];
+  return lines.join('');
+}

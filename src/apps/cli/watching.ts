@@ -1,0 +1,119 @@
+// Where a training's progress goes besides the terminal: log, dashboard, profile. Their code is loaded on demand.
+import { join } from 'node:path';
+import { absolutePath } from '../../base/files/address.ts';
+import type { TrainJob } from '../../jobs/job.ts';
+import type { WatchRequest } from './arguments/request.ts';
+import type { Renderer } from './render.ts';
+import type { Watcher } from '../../jobs/launcher/watcher.ts';
+import type { RunCard, RunFacts } from '../../tools/dashboard/run-card.ts';
+import type { LineListener } from '../../tools/dashboard/run-lines.ts';
+
+export type WatchedRun = {
+  readonly job: TrainJob;
+  readonly hosts: RunCard['hosts'];
+  /** Rank of this host, in a run that an external launcher has started. */
+  readonly rank: number;
+  /** The arguments of the command line. */
+  readonly command: readonly string[];
+  readonly launch?: unknown;
+  readonly renderer: Renderer;
+  /** Progress is shown on a terminal. */
+  readonly block: boolean;
+  /** `perpetuum status` shows the run. */
+  readonly isListed: boolean;
+};
+
+/** Clears the progress block on Ctrl-Z, so that the prompt takes its place. After `fg`, the next tick redraws it. */
+function clearWhenStopped(renderer: Renderer): void {
+  process.on('SIGTSTP', () => {
+    renderer.clear();
+    process.kill(process.pid, 'SIGSTOP');
+  });
+}
+
+async function listenersOf(
+  { log, dashboard, tokenFile, also }: WatchRequest,
+  { rank, renderer, block, isListed }: WatchedRun,
+  facts: RunFacts,
+): Promise<readonly LineListener[]> {
+  const listeners: LineListener[] = also === undefined ? [] : [also];
+  if (log !== undefined) {
+    const { openRunLog } = await import('../../tools/dashboard/run-directory.ts');
+    const warn = (text: string) => renderer.show({ kind: 'warning', text });
+    listeners.push(await openRunLog({ directory: log, facts, rank, warn }));
+  }
+  if (block) {
+    const { TerminalBlock } = await import('../../tools/dashboard/block.ts');
+    const own = new TerminalBlock();
+    renderer.follow(own);
+    clearWhenStopped(renderer);
+    listeners.push(own);
+  }
+  let page: string | null = null;
+  // Under an external launcher, only rank 0 has a dashboard.
+  if (dashboard !== undefined && rank === 0) {
+    const { openDashboard } = await import('../../tools/dashboard/serve/dashboard.ts');
+    const opened = await openDashboard({ port: dashboard, name: facts.job.model, tokenFile });
+    renderer.foreign(`dashboard: ${opened.address}\n`);
+    listeners.push(opened);
+    page = opened.address;
+  }
+  if (isListed) {
+    const { listRun } = await import('../../tools/dashboard/listing/listed-run.ts');
+    const { out } = facts.job;
+    listeners.push(listRun({ page, out: out === undefined ? null : absolutePath(out) }));
+  }
+  return listeners;
+}
+
+/** Opens the log and the dashboard for the lines of a run. */
+async function watchLines(asked: WatchRequest, run: WatchedRun): Promise<Watcher> {
+  const { job, hosts, command, launch } = run;
+  const startedAt = new Date().toISOString();
+  const facts = { job, hosts, command, startedAt, ...(launch !== undefined && { launch }) };
+  const listeners = await listenersOf(asked, run, facts);
+  const { watchRun } = await import('../../tools/dashboard/run-lines.ts');
+  return watchRun({ facts, listeners, nowMs: () => performance.now() });
+}
+
+/** Profiles the run. Under an external launcher, each host writes its own files. */
+async function watchTimes(profile: string, run: WatchedRun): Promise<Watcher> {
+  const { job, hosts, rank, renderer } = run;
+  const { openCollector } = await import('../../tools/profiler/collector.ts');
+  return openCollector({
+    directory: rank === 0 ? profile : join(profile, `host-${rank}`),
+    model: job.model,
+    hosts: hosts.length,
+    print(text, found) {
+      // Rank 0 prints for all hosts.
+      if (rank === 0) renderer.print(text, { event: 'profile', ...found });
+    },
+    warn: (text) => renderer.show({ kind: 'warning', text }),
+  });
+}
+
+/** Opens the run's listeners, and returns the job with `watched` and `profiled` set. @throws ERR_CONFIG, ERR_LIMIT */
+export async function watch(
+  asked: WatchRequest | undefined,
+  run: WatchedRun,
+): Promise<{ readonly job: TrainJob; readonly watcher?: Watcher }> {
+  const { job } = run;
+  const { profile, ...lines } = asked ?? {};
+  const watched = run.block || run.isListed || Object.keys(lines).length > 0;
+  if (!watched && profile === undefined) return { job };
+  const watchers = [
+    ...(watched ? [await watchLines(lines, run)] : []),
+    ...(profile === undefined ? [] : [await watchTimes(profile, run)]),
+  ];
+  const profiled = profile !== undefined && { profiled: true };
+  return {
+    job: { ...job, ...(watched && { watched: true }), ...profiled },
+    watcher: {
+      event: (rank, event) => watchers.forEach((watcher) => watcher.event(rank, event)),
+      fault: (rank, fault) => watchers.forEach((watcher) => watcher.fault(rank, fault)),
+      async end(end) {
+        for (const watcher of watchers) await watcher.end(end);
+      },
+    },
+  };
+}

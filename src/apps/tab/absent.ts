@@ -1,0 +1,10 @@
+// Stubs for Node functions that browsers lack. build/tab.mjs uses one for each function that has no replacement.
+import { SystemError } from '../../base/errors.ts';
+
+/** @returns a function that throws ERR_CONFIG */
+export function absent(name: string): () => never {
+  return () => {
+    const rule = `perpetuum/tab has no files and no threads (${name} is only in Node)`;
+    throw new SystemError('ERR_CONFIG', `${rule}; filesOf has the files of a model`);
+  };
+}

@@ -1,0 +1,69 @@
+// Replaces src/apps/api/shared-hosts.ts in a browser: one host without threads, which fits and predictions use in turn.
+import type { SharedHosts } from '../api/shared-hosts.ts';
+import { createTurns } from '../api/turns.ts';
+import { SystemError } from '../../base/errors.ts';
+import { findPackageFiles } from '../../base/package-files.ts';
+import type { JobHost } from '../../engine/supervisor/host.ts';
+import { createInlineHost } from '../../jobs/inline-host.ts';
+
+const memoryBytes = 2 ** 30;
+const pageBytes = 2 ** 16;
+
+/** Creates non-shared memory: pages without cross-origin isolation cannot share memory. @throws ERR_LIMIT */
+function createMemory(): WebAssembly.Memory {
+  const pages = memoryBytes / pageBytes;
+  try {
+    return new WebAssembly.Memory({ initial: pages, maximum: pages });
+  } catch (cause) {
+    const rule = `this browser does not reserve ${memoryBytes / 2 ** 30} GiB of memory`;
+    throw new SystemError('ERR_LIMIT', `${rule}; close other pages, or use another one`, { cause });
+  }
+}
+
+let memory: WebAssembly.Memory | undefined;
+let host: JobHost | undefined;
+const turns = createTurns(1);
+
+function openHost(): JobHost {
+  memory ??= createMemory();
+  // The release kernels compute the same bits in every browser.
+  return createInlineHost({ threads: 1, loaders: 1, variant: 'release' }, memory);
+}
+
+/** A job that failed may have left its state in the control lines and rings below the arena. */
+function forget({ arena }: JobHost): void {
+  arena.u8.fill(0, 0, arena.layout.arenaAt);
+  // It is unknown how much of the memory the failed job wrote, so all of it counts as used.
+  arena.release(arena.layout.bytes);
+  host = undefined;
+}
+
+export const threadsOfProgram: SharedHosts = {
+  rowsMax: 50_000,
+  async use(_, signal, body) {
+    const turn = turns.take(1, signal);
+    if (turn !== undefined) await turn;
+    try {
+      await findPackageFiles();
+      const own = (host ??= openHost());
+      const mark = own.arena.mark();
+      try {
+        const result = await body(own);
+        own.arena.release(mark);
+        return result;
+      } catch (error) {
+        forget(own);
+        throw error;
+      }
+    } finally {
+      turns.end(1);
+    }
+  },
+  async close() {
+    await turns.over();
+    [memory, host] = [undefined, undefined];
+  },
+};
+
+/** Frees the memory of this library, once all pending fits and predictions have finished. */
+export const close = (): Promise<void> => threadsOfProgram.close();

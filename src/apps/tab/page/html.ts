@@ -1,0 +1,24 @@
+// The page "drop your table, get a model" as one file: the build writes it, and it works from a disk or any server.
+import { pageFile } from '../../../base/page/document.ts';
+import { text as script } from './client.ts?page';
+import type { PageData } from './messages.ts';
+import { text as style } from './style.css?page';
+
+const title = 'Drop your table, get a model';
+
+const body = `<header><h1>${title}</h1>
+<p class="about">It learns to fill in a column: who will leave, what a flat is worth. All of that happens on this computer. The
+page sends nothing anywhere, and works without a network.</p></header>
+<main>
+<div class="drop"><input type="file" id="file" accept=".csv,.tsv,.txt,.xlsx,.json,.jsonl,.ndjson,.gz" aria-label="A table: CSV, TSV, Excel or JSON">
+<p>CSV, TSV, Excel or JSON, up to 50,000 rows. You can also drop the file here, or paste cells from a spreadsheet.</p>
+<p><button type="button" id="sample" class="more">Try it with 2,000 customers</button></p></div>
+<p id="said" role="status"></p>
+<ul id="warnings"></ul>
+<div id="table"></div>
+<div id="result"></div>
+</main>`;
+
+/** @returns text of an HTML file */
+export const tablePage = (data: PageData): string =>
+  pageFile({ title, style, script, body, data, hasWorker: true });

@@ -1,0 +1,54 @@
+// Data that the page gets from the build, and messages between the page and its worker.
+import type { Inspection } from '../../../data/inspect.ts';
+import type { ModelFiles } from '../../../models/store/weights.ts';
+
+export type PageData = {
+  /** The script of the worker. */
+  readonly worker: string;
+  /** A sample table. */
+  readonly sample: string;
+};
+
+/** A table to learn from. */
+export type Task = {
+  readonly name: string;
+  readonly bytes: Uint8Array;
+  /** The column to predict; the last one when absent. */
+  readonly label: string | undefined;
+  /** Columns to leave out, by their numbers in the file. */
+  readonly without: readonly string[];
+  /** `auto`: classification or regression, chosen from the column's values. */
+  readonly predicts: 'auto' | 'regression';
+};
+
+export type Outcome = {
+  /** Quality of the model and of a plain guess, in words; empty if the model could not be tested. */
+  readonly found: string;
+  readonly guess: string;
+  /** Lengths of the bars for the model and for the guess, as shares of the longer one. */
+  readonly bars: readonly [model: number, guess: number];
+  /** Precision and recall of the class of interest. */
+  readonly finds: string | undefined;
+  /** Warnings that the measured quality may be misleading, as sentences. */
+  readonly doubts: readonly string[];
+  /** The model is no better than the plain guess. */
+  readonly isGuess: boolean;
+  /** True if the class labels could also be treated as numbers. */
+  readonly mayBeNumbers: boolean;
+  /** Heading above the cards in `decides`. */
+  readonly about: string;
+  /** HTML with a card for each important column. */
+  readonly decides: string;
+  readonly files: ModelFiles;
+  /** A standalone page that predicts; absent if the table has no column names. */
+  readonly page?: { readonly text: string; readonly hasRows: boolean };
+};
+
+export type Answer =
+  /** How the table is read. */
+  | { readonly kind: 'table'; readonly table: Inspection }
+  /** A step of the training, in words. */
+  | { readonly kind: 'step'; readonly text: string }
+  | { readonly kind: 'warning'; readonly text: string }
+  | { readonly kind: 'done'; readonly outcome: Outcome }
+  | { readonly kind: 'failed'; readonly message: string };

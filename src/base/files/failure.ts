@@ -1,0 +1,43 @@
+// Explains why a file cannot be written, with accurate advice.
+import { SystemError, type ErrorCode } from '../errors.ts';
+
+/** `next` is advice that comes before "name another place". */
+type Reason = readonly [code: ErrorCode, why: string, next?: string];
+
+const reasons: Readonly<Record<string, Reason>> = {
+  ENOSPC: ['ERR_LIMIT', 'the disk is full', 'make room there, or'],
+  EDQUOT: ['ERR_LIMIT', 'your share of the disk (quota) is used up', 'make room there, or'],
+  EFBIG: ['ERR_LIMIT', 'the file would be larger than this system allows', 'see ulimit -f, or'],
+  EMFILE: ['ERR_LIMIT', 'this process has too many open files', 'see ulimit -n, or'],
+  ENFILE: ['ERR_LIMIT', 'this system has too many open files', 'close other programs, or'],
+  EROFS: ['ERR_CONFIG', 'the file system is read-only'],
+  EACCES: ['ERR_CONFIG', 'you have no permission', 'change its permissions, or'],
+  EPERM: ['ERR_CONFIG', 'the system does not permit it', 'is it open elsewhere? or'],
+  EBUSY: ['ERR_CONFIG', 'another program uses it', 'close that program, or'],
+  ENOENT: ['ERR_CONFIG', 'its folder does not exist', 'make the folder first, or'],
+  EEXIST: ['ERR_CONFIG', 'it is a file, not a folder'],
+  ENOTDIR: ['ERR_CONFIG', 'a part of its path is a file, not a folder'],
+  EISDIR: ['ERR_CONFIG', 'it is a folder', 'name a file in it, or'],
+};
+
+/**
+ * The error for a file that cannot be written. `what`: the file as the user named it, such as `--out model`.
+ * `elsewhere`: advice on how to choose another location. A `SystemError` is returned unchanged.
+ */
+export function writeFailure(
+  what: string,
+  cause: unknown,
+  elsewhere = 'name another place',
+): SystemError {
+  if (cause instanceof SystemError) return cause;
+  const error: NodeJS.ErrnoException = cause instanceof Error ? cause : new Error(String(cause));
+  const [code, why, next] = reasons[error.code ?? ''] ?? ['ERR_CONFIG', error.message];
+  const remedy = next === undefined ? elsewhere : `${next} ${elsewhere}`;
+  return new SystemError(code, `${what} cannot be written: ${why}\n${remedy}`, { cause });
+}
+
+/** The error for a temporary file that cannot be written in `folder`, the system's temporary folder. */
+export function temporaryFailure(folder: string, cause: unknown): SystemError {
+  const elsewhere = 'name another folder in the environment variable TMPDIR';
+  return writeFailure(`a temporary file in ${folder}`, cause, elsewhere);
+}

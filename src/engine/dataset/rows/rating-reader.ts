@@ -1,0 +1,90 @@
+// A per-thread reader of ratings, one piece of a block at a time. It reads in place from memory, or copies from the
+// spill file (spill/places.ts).
+import type { Arena } from '../../memory/arena.ts';
+import type { Range } from '../../../base/ranges.ts';
+import type { RatingBlock, Ratings } from '../dataset.ts';
+import { withSpill, type OpenSpill } from '../spill/file.ts';
+import { byteOf } from '../spill/places.ts';
+
+/** Bytes of a rating in each of its columns. */
+const widths = { user: 4, item: 4, value: 4, time: 8 } as const;
+export type Column = keyof typeof widths;
+/** The columns that every rating has. */
+export const triple = ['user', 'item', 'value'] as const;
+
+export type RatingReader = {
+  /** Returns a block, or a `range` of it, with the given columns in memory. Valid until the next call. */
+  read(block: RatingBlock, columns?: readonly Column[], range?: Range): RatingBlock;
+  /** Writes back a block that was read and then changed in place, or only a `range` of its ratings. */
+  write(block: RatingBlock, read: RatingBlock, range?: Range): void;
+};
+
+type Source = Pick<Ratings, 'blocks' | 'spill'>;
+
+/** Size of the buffer that a reader needs, in bytes. */
+export function readerBytes({ blocks, spill }: Source): number {
+  if (spill === undefined) return 0;
+  const most = blocks.reduce((high, { count }) => Math.max(high, count), 0);
+  return blocks.some(({ time }) => time !== undefined) ? most * 20 : most * 12;
+}
+
+/** `room`: address of a private, 8-byte-aligned buffer of `readerBytes` bytes. */
+export function openRatingReader(
+  arena: Pick<Arena, 'u8'>,
+  { spill }: Pick<Ratings, 'spill'>,
+  room: number,
+): RatingReader {
+  const each = (
+    { count }: RatingBlock,
+    columns: readonly Column[],
+    use: (column: Column, address: number) => void,
+  ) => {
+    // Timestamps come first, because they need 8-byte alignment.
+    let address = room;
+    for (const column of columns.toSorted((a, b) => widths[b] - widths[a])) {
+      use(column, address);
+      address += count * widths[column];
+    }
+  };
+  const inFile = (mode: 'read' | 'write', use: (file: OpenSpill) => void) =>
+    withSpill(arena, { ...spill!, mode }, use);
+  return {
+    read(block, columns = triple, { first, last } = { first: 0, last: block.count }) {
+      const { user, item, value, time } = block;
+      const part: RatingBlock = {
+        ...block,
+        count: last - first,
+        user: user + first * widths.user,
+        item: item + first * widths.item,
+        value: value + first * widths.value,
+        ...(time !== undefined && { time: time + first * widths.time }),
+      };
+      if (spill === undefined) return part;
+      const found: Partial<Record<Column, number>> = {};
+      inFile('read', (file) =>
+        each(part, columns, (column, address) => {
+          const at = byteOf(part[column]!);
+          file.read({ at, address, bytes: part.count * widths[column] });
+          found[column] = address;
+        }),
+      );
+      return { ...part, ...found };
+    },
+    write(block, read, { first, last } = { first: 0, last: read.count }) {
+      if (spill === undefined || first === last) return;
+      inFile('write', (file) => {
+        for (const column of [...triple, ...(read.time === undefined ? [] : ['time' as const])]) {
+          const [skipped, bytes] = [first * widths[column], (last - first) * widths[column]];
+          const address = read[column]! + skipped;
+          file.write({ at: byteOf(block[column]!) + skipped, address, bytes });
+        }
+      });
+    },
+  };
+}
+
+/** A reader with memory of its own. */
+export const ownRatingReader = (
+  arena: Pick<Arena, 'u8' | 'allocate'>,
+  ratings: Source,
+): RatingReader => openRatingReader(arena, ratings, arena.allocate(readerBytes(ratings)));

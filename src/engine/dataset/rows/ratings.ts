@@ -1,0 +1,42 @@
+// Iterates over the ratings of a data set.
+import type { Range } from '../../../base/ranges.ts';
+import type { Arena } from '../../memory/arena.ts';
+import type { RatingBlock, Ratings } from '../dataset.ts';
+import { cutRatings } from './cut.ts';
+import { retire, type Rows } from './samples.ts';
+
+/** A rating. The object is reused for every rating of a loop: copy any values that you need later. */
+export type RatingRow = {
+  /** Its number in the data set, from 0. */
+  readonly number: number;
+  /** Numbers of the user and the item, from 0; −1 if the training data lacks the id. */
+  readonly user: number;
+  readonly item: number;
+  readonly rating: number;
+};
+
+/** The ratings [range.first, range.last) of a data set; they lie on this host. */
+export function ratingRows(
+  { i32, f32 }: Arena,
+  { blocks: all }: Ratings,
+  range: Range,
+): Rows<RatingRow, RatingBlock> {
+  const blocks = cutRatings(all, range);
+  return {
+    count: range.last - range.first,
+    blocks,
+    *[Symbol.iterator]() {
+      const shown = { number: range.first - 1, user: 0, item: 0, rating: 0 };
+      for (const { count, user, item, value } of blocks) {
+        for (let i = 0; i < count; i++) {
+          shown.number += 1;
+          shown.user = i32[user / 4 + i] ?? -1;
+          shown.item = i32[item / 4 + i] ?? -1;
+          shown.rating = f32[value / 4 + i] ?? NaN;
+          yield shown;
+        }
+      }
+      retire(shown, ['number', 'user', 'item', 'rating']);
+    },
+  };
+}

@@ -1,0 +1,204 @@
+// The schema of a model's training table: column names and types, the label, the categories, and the fill values for
+// missing cells. It is saved with the model, and every later file is read according to it.
+
+export type ColumnPlace = {
+  readonly name: string;
+  /** The name as written in the file. Set only if several columns share it, so that `name` had to be numbered. */
+  readonly heading?: string;
+  /** Position in the training file, from 0. */
+  readonly at: number;
+};
+
+/** Source of a feature that is not the plain value of its column. */
+export type Part = {
+  /** Name of the source column in the file; the feature has a different name. */
+  readonly column: string;
+} &
+  /** `form`: how the dates are written. */
+  (
+    | { readonly of: 'weekday' | 'month' | 'hour'; readonly form: CellForm }
+    /** Days since the date of another column, which is a feature, too. */
+    | { readonly of: 'days'; readonly form: CellForm; readonly since: string }
+    /** One of several numbers in a cell: 120/80. */
+    | { readonly of: 'number'; readonly nth: number }
+    /** Whether a multiple-choice cell contains `choice`. The cell is split at `separator`. */
+    | { readonly of: 'choice'; readonly choice: string; readonly separator: string }
+  );
+
+/** Where a feature comes from in the file, and which columns of the encoded data it takes. */
+type Place = ColumnPlace & {
+  readonly part?: Part;
+  /** The feature's first column in the data. */
+  readonly to: number;
+  /** Indicator column that is 1 where the cell is missing, if the feature has one. */
+  readonly missing?: number;
+  /** Used in training only: later files may lack it. */
+  readonly aside?: true;
+};
+
+/**
+ * The format of the cells in a number or date column. It only matters for ambiguous cells. A model that lacks it uses
+ * the conventions of the whole table.
+ */
+export type CellForm = {
+  /** For numbers: the decimal separator. */
+  readonly decimal?: ',' | '.';
+  /** Unit of the measurements, as in 8.2 kg. */
+  readonly unit?: string;
+  /** The cells are times. 'hours': 14:30 is 14.5 hours. 'minutes': 59:30 is mm:ss, as the column also has 1:02:15. */
+  readonly times?: 'hours' | 'minutes';
+  /** Markers for missing cells in this column, in addition to the universal ones. */
+  readonly missing?: readonly string[];
+  /** The numbers are parsed in TypeScript; they may have a multiplier, a flag or several parts: 1.2M, 11.0 H, 7 1/2. */
+  readonly amounts?: true;
+  /** The suffix that makes an amount negative: S (debit; H is credit), or O (west; E is east). */
+  readonly negative?: string;
+  /** The dates are parsed in TypeScript: 2023Q2. */
+  readonly written?: true;
+  /** A label that is a date, as days since 1970. */
+  readonly date?: true;
+  /** For dates: 04/03/2001 is the 4th of March. */
+  readonly dayFirst?: boolean;
+  /** For dates: 01/03/04 is the 4th of March 2001. */
+  readonly yearFirst?: true;
+};
+
+/** A column that becomes one number. Missing cells get its mean, or stay NaN without a mean. */
+export type NumberColumn = Place & {
+  readonly kind: 'number' | 'date' | 'truth';
+  /** For dates: the last date of the training data, in days since 1970. */
+  readonly last?: number;
+  /** Subtracted from each value before it is rounded to 32 bits (../offsets). `mean` is that of the differences. */
+  readonly offset?: number;
+  readonly mean?: number;
+  readonly form?: CellForm;
+};
+
+/** A one-hot encoded column: each category is a column of the data, from `to` on. */
+export type CategoryColumn = Place & {
+  readonly kind: 'category';
+  readonly categories: readonly string[];
+};
+
+/** A column that is encoded as its category's index; NaN if the cell is missing, or its category is too rare. */
+export type CodeColumn = Place & {
+  readonly kind: 'code';
+  readonly categories: readonly string[];
+};
+
+/**
+ * A column of texts: each word is a column of the data, with its count in the cell. With the rarity of each word
+ * (tf-idf) the value is (1 + ln count) · rarity, divided by the Euclidean norm of the cell's values.
+ */
+export type WordsColumn = Place & {
+  readonly kind: 'words';
+  readonly words: readonly string[];
+  readonly rarity?: readonly number[];
+  /** The texts are in scripts without blanks between words. */
+  readonly cut?: true;
+};
+
+export type FeatureColumn = NumberColumn | CategoryColumn | CodeColumn | WordsColumn;
+
+/** One of several columns that are predicted: classes, or numbers. */
+export type TargetColumn = (
+  | CodeColumn
+  | (NumberColumn & { readonly categories?: undefined })
+  /** Numeric classes: 1 and 1.0 are the same class. */
+  | (NumberColumn & { readonly categories: readonly string[] })
+) & {
+  /** Why it was taken as classes or as numbers, if neither the model nor the user decided. */
+  readonly why?: string;
+};
+
+/** The reason why a column is not part of the data. */
+export type Reason = 'index' | 'identifier' | 'text' | 'part' | 'empty' | 'constant' | 'asked';
+export type LeftOut = ColumnPlace & { readonly why: Reason };
+
+export type Schema = {
+  /** The training file had a header, so later files are matched by column name. */
+  readonly named: boolean;
+  /** The names come from another library, which may have changed them: see rewritten-names.ts. */
+  readonly rewritten?: true;
+  readonly fields: number;
+  readonly features: readonly FeatureColumn[];
+  readonly leftOut: readonly LeftOut[];
+  /** The label column, with its form if numbers are predicted. */
+  readonly label: (ColumnPlace & { readonly form?: CellForm }) | null;
+  /** Several target columns, instead of a label. They are loaded after the features: see table/targets.ts. */
+  readonly targets?: readonly TargetColumn[];
+  /** Codes that stand for missing values in any column. */
+  readonly missingValues?: readonly string[];
+  /** The file's conventions for numbers and dates, used for ambiguous cells. */
+  readonly decimal: ',' | '.';
+  readonly dayFirst: boolean;
+};
+
+/** A stub date column with only a format, which is all that `readerOf` needs. */
+export const dateColumn = (form: CellForm): NumberColumn => {
+  return { kind: 'date', name: '', at: 0, to: 0, form };
+};
+
+/** A column of a file as a schema keeps it. */
+export function placeOf({ name, heading, at }: Required<ColumnPlace>): ColumnPlace {
+  return heading === name ? { name, at } : { name, heading, at };
+}
+
+export const predictsDates = ({ schema }: { readonly schema?: unknown }): boolean =>
+  (schema as Schema | undefined)?.label?.form?.date === true;
+
+/** Name of the file column that a feature is computed from. */
+export const cellName = ({ name, part }: Pick<FeatureColumn, 'name' | 'part'>): string =>
+  part?.column ?? name;
+
+/** Keeps only the first feature of each file column. */
+export function ownColumns(features: readonly FeatureColumn[]): readonly FeatureColumn[] {
+  const seen = new Set<number>();
+  return features.filter(({ at }) => seen.size < seen.add(at).size);
+}
+
+/** The cell format of a column. Falls back to the conventions of the whole table. */
+export function formOf(
+  column: FeatureColumn | Schema['label'] | undefined,
+  { decimal, dayFirst }: Pick<Schema, 'decimal' | 'dayFirst'>,
+): CellForm {
+  const form = column && 'form' in column ? column.form : undefined;
+  return form ?? { decimal, dayFirst };
+}
+
+/** The decimal separator that a column is read with. */
+export const decimalOf = (...column: Parameters<typeof formOf>): ',' | '.' =>
+  formOf(...column).decimal ?? '.';
+
+/** Number of data columns that a feature takes. */
+export function widthOf(feature: FeatureColumn): number {
+  if (feature.kind === 'words') return feature.words.length;
+  const values = feature.kind === 'category' ? feature.categories.length : 1;
+  return values + (feature.missing === undefined ? 0 : 1);
+}
+
+/** Names of the columns of the data: `age`, `city=Paris`, `city missing`. */
+export function columnNames({ features, named }: Schema): string[] {
+  const names: string[] = [];
+  for (const feature of features) {
+    const name = named && feature.name !== '' ? feature.name : String(feature.at);
+    if (feature.kind === 'category') {
+      feature.categories.forEach((text, i) => (names[feature.to + i] = `${name}=${text}`));
+    } else if (feature.kind === 'words') {
+      feature.words.forEach((word, i) => (names[feature.to + i] = `${name}:${word}`));
+    } else names[feature.to] = name;
+    if (feature.missing !== undefined) names[feature.missing] = `${name} missing`;
+  }
+  return names;
+}
+
+/** Maps each data column of a saved schema to its column in the extended one (extend-schema.ts). */
+export function mapColumns(saved: Schema, extended: Schema, columns: number): Int32Array {
+  const places = Int32Array.from({ length: columns }, (_, column) => column);
+  saved.features.forEach((feature, i) => {
+    const { to, missing } = extended.features[i]!;
+    for (let k = 0; k < widthOf(feature); k++) places[feature.to + k] = to + k;
+    if (feature.missing !== undefined) places[feature.missing] = missing!;
+  });
+  return places;
+}

@@ -1,0 +1,92 @@
+// Synchronous I/O between a spill file and shared memory. It is for compute threads, which have nothing else to do
+// while they wait.
+import { closeSync, openSync, writeSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+import { makeOwnFolder } from '../../../base/own-folders.ts';
+import { SystemError } from '../../../base/errors.ts';
+import type { Arena } from '../../memory/arena.ts';
+import { writeFailure } from '../../../base/files/failure.ts';
+import { makeFolder } from '../../../base/files/file.ts';
+import type { SpillFile } from './places.ts';
+import { readInto } from '../../../base/files/bytes.ts';
+
+/** `bytes` bytes at offset `at` of the file, and their `address` in memory. */
+export type Extent = { readonly at: number; readonly address: number; readonly bytes: number };
+
+/** A file, identified by its path or, once unlinked, by its descriptor. */
+type Named = { readonly path: string; readonly descriptor?: number };
+
+export type OpenSpill = {
+  /** @throws ERR_DATA if the file is too short */
+  read(extent: Extent): void;
+  write(extent: Extent): void;
+};
+
+/**
+ * Creates the spill file under `directory`, which is created if needed. The file is unlinked at once, so the OS frees
+ * it however the process ends. Windows cannot unlink an open file; there `closeSpill` removes it.
+ */
+export async function openSpill(directory: string, rank: number): Promise<SpillFile> {
+  try {
+    await makeFolder(resolve(directory));
+    const path = join(await makeOwnFolder(join(directory, 'perpetuum-')), `rows-${rank}`);
+    const descriptor = openSync(path, 'wx+', 0o600);
+    await removeFolder({ path }).catch(() => undefined);
+    return { path, descriptor, end: new SharedArrayBuffer(8) };
+  } catch (error) {
+    throw writeFailure(`--spill ${directory}`, error);
+  }
+}
+
+const removeFolder = ({ path }: Named) =>
+  rm(dirname(path), { recursive: true, force: true, maxRetries: 3 });
+
+/** Closes a spill file, and removes it if it still exists. */
+export async function closeSpill(file: Named): Promise<void> {
+  if (file.descriptor !== undefined) closeSync(file.descriptor);
+  await removeFolder(file);
+}
+
+const modes = { read: 'r', write: 'r+' } as const;
+
+function refused(path: string, mode: keyof typeof modes, cause: Error): SystemError {
+  if (mode === 'write') return writeFailure(`${path}: data`, cause);
+  const text = `${path}: data cannot be read back (${cause.message})`;
+  return new SystemError('ERR_DATA', `${text}; leave the file alone while the job runs`, { cause });
+}
+
+function opened(file: number, path: string, { u8 }: Pick<Arena, 'u8'>): OpenSpill {
+  return {
+    read({ at, address, bytes }) {
+      const got = readInto(file, u8.subarray(address, address + bytes), at);
+      if (got < bytes) throw refused(path, 'read', new Error(`it ends at byte ${at + got}`));
+    },
+    write({ at, address, bytes }) {
+      for (let done = 0; done < bytes;) {
+        done += writeSync(file, u8, address + done, bytes - done, at + done);
+      }
+    },
+  };
+}
+
+/**
+ * Runs `body` with the file open. @throws ERR_LIMIT or ERR_CONFIG when it cannot be written, ERR_DATA when it cannot
+ * be read.
+ */
+export function withSpill<R>(
+  memory: Pick<Arena, 'u8'>,
+  { path, descriptor, mode }: Named & { readonly mode: keyof typeof modes },
+  body: (file: OpenSpill) => R,
+): R {
+  let file: number | undefined;
+  try {
+    if (descriptor === undefined) file = openSync(path, modes[mode]);
+    return body(opened(descriptor ?? file!, path, memory));
+  } catch (error) {
+    if (!(error instanceof Error && 'syscall' in error)) throw error;
+    throw refused(path, mode, error);
+  } finally {
+    if (file !== undefined) closeSync(file);
+  }
+}

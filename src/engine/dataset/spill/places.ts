@@ -1,0 +1,44 @@
+// A "place" locates the values of samples, ratings or documents. Below 4 GiB it is an address in shared memory; above,
+// an offset into the spill file. Per-row metadata always stays in memory.
+//
+//   0             4 GiB
+//   │ memory      │ file …
+import { assert } from '../../../base/assert.ts';
+import { limits } from '../../../base/limits.ts';
+
+/** The spill file of a load whose values do not fit into memory. */
+export type SpillFile = {
+  readonly path: string;
+  /** Descriptor shared by all threads of the process, since the file may be unlinked. */
+  readonly descriptor?: number;
+  /** Share of the chunks that stay in memory anyway, spread evenly over the data. */
+  readonly kept?: number;
+  /** Memory budget, in bytes, for operations on the whole data set during loading. */
+  readonly room?: number;
+  /** Memory budget, in bytes, for the arrays that a model builds from ratings. The rest go into the file. */
+  readonly arrayBytes?: number;
+  /** One i64: the number of bytes allocated so far. */
+  readonly end: SharedArrayBuffer;
+};
+
+export const isInFile = (place: number): boolean => place >= limits.memoryBytes;
+
+/** Converts a place to a file offset. */
+export function byteOf(place: number): number {
+  assert(isInFile(place), 'the numbers lie in the file');
+  return place - limits.memoryBytes;
+}
+
+/** Reserves space at the end of the file; returns its first byte. */
+export function takeBytes({ end }: Pick<SpillFile, 'end'>, bytes: number): number {
+  return Number(Atomics.add(new BigInt64Array(end), 0, BigInt(bytes)));
+}
+
+/** Frees the whole file for reuse, discarding its contents. */
+export function freeBytes({ end }: Pick<SpillFile, 'end'>): void {
+  Atomics.store(new BigInt64Array(end), 0, 0n);
+}
+
+/** Reserves space in the file, and returns it as a place: the offset plus the size of the memory. */
+export const takePlace = (file: SpillFile, bytes: number): number =>
+  limits.memoryBytes + takeBytes(file, bytes);

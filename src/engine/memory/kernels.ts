@@ -1,0 +1,82 @@
+// Loads the kernels: chooses a build, compiles it once, and instantiates it for each thread over the shared memory.
+// A test checks the exports against the signature table, so no check is needed at run time.
+import { assert } from '../../base/assert.ts';
+import { SystemError } from '../../base/errors.ts';
+import { hasPackageFile, readPackageFile } from '../../base/package-files.ts';
+import { movers } from './arena.ts';
+import type { Kernels } from './signatures.ts';
+
+export type KernelVariant = 'release' | 'relaxed' | 'debug';
+const fileOf = (variant: KernelVariant) => `../wasm/kernels.${variant}.wasm`;
+
+// (module (func (param v128 v128) (result v128) … f32x4.relaxed_madd))
+const RELAXED_PROBE = Uint8Array.of(
+  ...[0, 97, 115, 109, 1, 0, 0, 0, 1, 6, 1, 96, 1, 123, 1, 123, 3, 2, 1, 0],
+  ...[10, 13, 1, 11, 0, 32, 0, 32, 0, 32, 0, 253, 133, 2, 11],
+);
+
+/**
+ * Node 20 has relaxed SIMD behind a flag, which host processes start with. Flags cannot be set later: V8 does not
+ * allow it, and newer versions abort.
+ */
+const relaxedSimd = () => WebAssembly.validate(RELAXED_PROBE);
+
+/** Some variants are missing in an installation from git, and in bundled programs. */
+const hasVariant = (variant: KernelVariant) => hasPackageFile(fileOf(variant));
+
+/**
+ * Chooses the kernel variant. Fused multiply-add is faster, but rounds differently on different machines, so a run that
+ * promises the same bits everywhere sets `reproducible`. `relaxed`: whether the computing process has relaxed SIMD; by
+ * default this process is probed. `check`: use the build with assertions.
+ */
+export function chooseVariant({
+  reproducible,
+  relaxed = relaxedSimd(),
+  check = false,
+}: {
+  readonly reproducible: boolean;
+  readonly relaxed?: boolean;
+  readonly check?: boolean;
+}): KernelVariant {
+  const wanted = process.env['PERPETUUM_KERNELS'];
+  if (wanted === 'release' || wanted === 'debug') return wanted;
+  if (check && wanted === undefined && hasVariant('debug')) return 'debug';
+  if (wanted === 'relaxed' || (wanted === undefined && !reproducible)) {
+    return relaxed && hasVariant('relaxed') ? 'relaxed' : 'release';
+  }
+  if (wanted === undefined) return 'release';
+  const rule = 'PERPETUUM_KERNELS must be release, relaxed or debug';
+  throw new SystemError('ERR_CONFIG', `${rule}, got "${wanted}"`);
+}
+
+/** Compiles the variant's module. Call once per host; threads receive the module itself. */
+export function compileKernels(variant: KernelVariant): WebAssembly.Module {
+  if (variant === 'relaxed') assert(relaxedSimd(), 'relaxed kernels only where they validate');
+  return new WebAssembly.Module(readPackageFile(fileOf(variant)));
+}
+
+/** Wraps kernels to count and time them, in a profiled run. */
+export type MeterKernels = (kernels: Kernels, memory: WebAssembly.Memory) => Kernels;
+
+type Instance = { readonly module: WebAssembly.Module; readonly kernels: Kernels };
+
+const opened = new WeakMap<WebAssembly.Memory, Instance>();
+
+/**
+ * The kernels over `memory`. `meter`: see MeterKernels. All callers on a thread share one instance: kernels have no
+ * state, and creating an instance takes longer than training a small job.
+ */
+export function instantiate(
+  module: WebAssembly.Module,
+  memory: WebAssembly.Memory,
+  meter?: MeterKernels,
+): Kernels {
+  let instance = opened.get(memory);
+  if (instance?.module !== module) {
+    const { exports } = new WebAssembly.Instance(module, { env: { memory } });
+    instance = { module, kernels: exports as unknown as Kernels };
+    opened.set(memory, instance);
+    movers.set(memory, instance.kernels);
+  }
+  return meter === undefined ? instance.kernels : meter(instance.kernels, memory);
+}

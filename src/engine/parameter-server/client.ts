@@ -1,0 +1,216 @@
+// The client is a host's cache of rows that other hosts own, as a pure state machine. It decides when the host's deltas
+// are cut into a batch, which of its own batches to add on top of arriving values (read-my-writes), and when a row is
+// fresh enough to read. The caller handles the bytes.
+//
+//   own deltas   … │ epoch 4 │ epoch 5 │ not cut yet        frozen batches, oldest first
+//                  └ included by the owner up to here: 4
+//   cached row   = the owner's value (own epochs ≤ 4 in it) + epoch 5 + what is not cut yet
+//
+// So own deltas are never counted twice or lost, and rounding errors cannot grow: each value that arrives replaces
+// the cached one.
+import { assert } from '../../base/assert.ts';
+
+export type ClientConfig = {
+  readonly rank: number;
+  readonly size: number;
+  /** Number of tables. The client needs no staleness bounds: readers decide how old a row may be. */
+  readonly tables: number;
+  /** True if owners push values as clocks advance (essp, async, bsp); false if reads ask for values (ssp). */
+  readonly eager: boolean;
+  /** Maximum number of own batches that owners have not yet included. At this limit, no further batch is cut. */
+  readonly epochsMax: number;
+};
+
+export type ClientInput =
+  /** All workers of this host have finished `clock` clocks. */
+  | { readonly kind: 'clock'; readonly clock: number }
+  /** The links are idle: some of the deltas may be sent early. */
+  | { readonly kind: 'idle' }
+  /** A worker needs rows of `table`. `of`: the ranks that own these rows. */
+  | {
+      readonly kind: 'want';
+      readonly id: number;
+      readonly table: number;
+      readonly of: readonly number[];
+      /** All rows of the table, rather than some. */
+      readonly whole: boolean;
+    }
+  /** A packet of values; `last` ends a push. */
+  | {
+      readonly kind: 'values';
+      readonly from: number;
+      /** The values contain this many clocks of every other host; −1 if unknown. */
+      readonly clock: number;
+      /** Number of own batches that the values contain. */
+      readonly includes: number;
+      /** Ids of the read requests (wants) that these values answer. */
+      readonly answers: readonly number[];
+      readonly last: boolean;
+    }
+  /** Clock `clock` of an ordered run changed nothing, so no values are sent for it. */
+  | { readonly kind: 'quiet'; readonly clock: number };
+
+export type ClientOutput =
+  /** Send the deltas so far to their owners, as batch `epoch` with `clock`. */
+  | {
+      readonly kind: 'cut';
+      readonly epoch: number;
+      readonly clock: number;
+      readonly early: boolean;
+    }
+  /** Install the values, then add own batches of these epochs and uncut deltas on top. */
+  | { readonly kind: 'install'; readonly from: number; readonly replay: readonly number[] }
+  /** The owner has included own batches up to `epoch`: this host need not keep copies of them. */
+  | { readonly kind: 'release'; readonly owner: number; readonly epoch: number }
+  /** Reads of `table` now see `clock` clocks of every other host. */
+  | { readonly kind: 'visible'; readonly table: number; readonly clock: number }
+  /** All rows of the want have arrived. */
+  | { readonly kind: 'grant'; readonly id: number };
+
+type Want = { readonly table: number; readonly whole: boolean; readonly missing: Set<number> };
+
+export class Client {
+  readonly #config: ClientConfig;
+  #clock = 0;
+  #cutClock = 0;
+  #epoch = 0;
+  /** By owner: number of own batches that the owner's values contain. */
+  readonly #included: number[];
+  /** By owner: number of clocks that the owner's last push contained. */
+  readonly #known: number[];
+  /** By table and owner: number of clocks that the last answer to a whole-table read contained (ssp). */
+  readonly #answered: number[][];
+  readonly #visible: number[];
+  readonly #wants = new Map<number, Want>();
+
+  constructor(config: ClientConfig) {
+    const { tables } = config;
+    this.#config = config;
+    this.#included = this.#zeros();
+    this.#known = this.#zeros();
+    this.#answered = Array.from({ length: tables }, () => this.#zeros());
+    this.#visible = new Array<number>(tables).fill(0);
+  }
+
+  /** Initial counts: 0 for other hosts, and Infinity for this one. The client never waits for its own shard. */
+  #zeros(): number[] {
+    const { rank, size } = this.#config;
+    return Array.from({ length: size }, (_, owner) => (owner === rank ? Infinity : 0));
+  }
+
+  /** Adds a table that has not been written to yet, so it is as fresh as the values that have arrived. */
+  addTable(): readonly ClientOutput[] {
+    this.#answered.push(this.#zeros());
+    this.#visible.push(0);
+    return this.#moveVisible();
+  }
+
+  step(input: ClientInput): readonly ClientOutput[] {
+    switch (input.kind) {
+      case 'clock':
+        assert(input.clock >= this.#clock, 'a clock never goes back');
+        this.#clock = input.clock;
+        return this.#cut(false);
+      case 'idle':
+        return this.#cut(true);
+      case 'want':
+        return this.#want(input);
+      case 'values':
+        return this.#values(input);
+      case 'quiet':
+        return this.#quiet(input.clock);
+    }
+  }
+
+  /** Epoch of the oldest own batch that some owner has not included; epoch + 1 if all batches are included. */
+  get oldest(): number {
+    return Math.min(this.#epoch, ...this.#included) + 1;
+  }
+
+  get epoch(): number {
+    return this.#epoch;
+  }
+
+  toString(): string {
+    const { rank } = this.#config;
+    const list = (values: readonly number[]) => values.filter((_, o) => o !== rank).join(' ');
+    const wants = this.#wants.size > 0 ? ` wants=${[...this.#wants.keys()].join(',')}` : '';
+    return (
+      `clock=${this.#clock} cut=${this.#cutClock} epoch=${this.#epoch} ` +
+      `included=[${list(this.#included)}] known=[${list(this.#known)}] ` +
+      `visible=[${this.#visible.join(' ')}]${wants}`
+    );
+  }
+
+  #cut(early: boolean): readonly ClientOutput[] {
+    const due = this.#clock > this.#cutClock;
+    if (!due && !early) return [];
+    // Batches in flight take memory, so this host waits if an owner falls too far behind.
+    if (this.#epoch + 1 - this.oldest >= this.#config.epochsMax) return [];
+    this.#epoch += 1;
+    this.#cutClock = this.#clock;
+    return [{ kind: 'cut', epoch: this.#epoch, clock: this.#clock, early: !due }];
+  }
+
+  #want(input: Extract<ClientInput, { kind: 'want' }>): readonly ClientOutput[] {
+    const { id, table, whole } = input;
+    assert(!this.#wants.has(id), 'a want has a number of its own');
+    const missing = new Set(input.of.filter((owner) => owner !== this.#config.rank));
+    if (missing.size === 0) return [{ kind: 'grant', id }];
+    this.#wants.set(id, { table, whole, missing });
+    return [];
+  }
+
+  #values(input: Extract<ClientInput, { kind: 'values' }>): readonly ClientOutput[] {
+    const { from, includes, last, clock, answers } = input;
+    assert(from !== this.#config.rank, 'values come from other hosts');
+    assert(includes <= this.#epoch, 'an owner includes what was sent');
+    assert(includes >= (this.#included[from] ?? 0), 'an owner forgets no batch');
+    const replay: number[] = [];
+    for (let epoch = includes + 1; epoch <= this.#epoch; epoch++) replay.push(epoch);
+    const outputs: ClientOutput[] = [{ kind: 'install', from, replay }];
+    if (!last) return outputs;
+    if (includes > (this.#included[from] ?? 0)) {
+      this.#included[from] = includes;
+      outputs.push({ kind: 'release', owner: from, epoch: includes });
+    }
+    if (this.#config.eager) this.#known[from] = Math.max(this.#known[from] ?? 0, clock);
+    for (const id of answers) outputs.push(...this.#answer(id, from, clock));
+    outputs.push(...this.#moveVisible());
+    // With fewer batches in flight, a cut that `epochsMax` held back may go ahead.
+    outputs.push(...this.#cut(false));
+    return outputs;
+  }
+
+  #quiet(clock: number): readonly ClientOutput[] {
+    const { rank } = this.#config;
+    for (const [owner] of this.#known.entries()) {
+      if (owner === rank) continue;
+      this.#known[owner] = clock;
+      this.#included[owner] = this.#epoch;
+    }
+    return this.#moveVisible();
+  }
+
+  #answer(id: number, from: number, clock: number): readonly ClientOutput[] {
+    const want = this.#wants.get(id);
+    assert(want?.missing.delete(from) === true, 'an answer is to a question');
+    const answered = this.#answered[want.table];
+    if (want.whole && answered) answered[from] = Math.max(answered[from] ?? 0, clock);
+    if (want.missing.size > 0) return [];
+    this.#wants.delete(id);
+    return [{ kind: 'grant', id }];
+  }
+
+  #moveVisible(): readonly ClientOutput[] {
+    const outputs: ClientOutput[] = [];
+    for (let table = 0; table < this.#visible.length; table++) {
+      const clocks = this.#config.eager ? this.#known : (this.#answered[table] ?? []);
+      const clock = Math.min(...clocks);
+      if (clock <= (this.#visible[table] ?? 0)) continue;
+      this.#visible[table] = clock;
+      outputs.push({ kind: 'visible', table, clock });
+    }
+    return outputs;
+  }
+}

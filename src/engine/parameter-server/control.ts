@@ -1,0 +1,307 @@
+// Operations on the shared control words of a host: clocks, the stop word, and the waits on them.
+// Every wait ends early when the run is stopped, and wakes at least every `gateWaitMs`.
+import { usableCores } from '../../base/cores.ts';
+import { limits } from '../../base/limits.ts';
+import type { Arena } from '../memory/arena.ts';
+import { actorsMax, controlIndex, controlLine } from '../memory/layout.ts';
+
+/** Reasons why a run ends early. */
+const stopReason = { none: 0, asked: 1, failed: 2 } as const;
+
+/** Present activity of an actor, for the watchdog and for messages. */
+export const activity = {
+  idle: 0,
+  waitingForClocks: 1,
+  pushing: 2,
+  folding: 3,
+  waitingForWork: 4,
+  scheduling: 5,
+  starting: 6,
+} as const;
+export type Activity = keyof typeof activity;
+const activities = Object.keys(activity) as Activity[];
+
+/** Thrown through an actor's loop when the run was stopped; never reaches a user. */
+export class Stopped extends Error {}
+
+/** Index of a control word of actor or table `number`. Each has its own cache line; number 0 has line `line`. */
+const word = (line: number, number: number, cell = 0) => controlIndex(line + number, cell);
+
+const [stopCell, tickCell] = [controlIndex(controlLine.stop), controlIndex(controlLine.tick)];
+const [callCell, attendedCell, toldCell, dueCell] = [0, 1, 2, 3].map((cell) =>
+  controlIndex(controlLine.calls, cell),
+) as [number, number, number, number];
+const [endingCell, lastClockCell, endedCell, stateCell] = [0, 1, 2, 3].map((cell) =>
+  controlIndex(controlLine.ending, cell),
+) as [number, number, number, number];
+
+/** Clears clocks and the stop word. Only between runs. */
+function reset(i32: Int32Array): void {
+  const clear = (cell: number) => void Atomics.store(i32, cell, 0);
+  const { clocks, pushed, state, granted } = controlLine;
+  for (let actor = 0; actor < actorsMax; actor++) {
+    for (const line of [clocks, pushed, state, granted]) {
+      clear(word(line, actor));
+      clear(word(line, actor, 1));
+    }
+  }
+  for (let table = 0; table < limits.tablesMax; table++)
+    clear(word(controlLine.tableClocks, table));
+  const { shardClock, ticket, lock, bounds, awaited, met } = controlLine;
+  for (const line of [shardClock, ticket, lock, bounds, awaited, met]) clear(controlIndex(line));
+  clear(controlIndex(met, 1));
+  for (const cell of [stopCell, endingCell, lastClockCell, endedCell]) clear(cell);
+  for (const cell of [attendedCell, toldCell, dueCell]) clear(cell);
+}
+
+/** The run's stop flag, and blocking waits that end when it is set. */
+function openWaits(i32: Int32Array, workers: number) {
+  // Spin only if a core remains free for the scheduler.
+  const spins = workers > 1 && workers < usableCores() ? limits.gateSpins : 0;
+  const wakeWorkers = (): void => {
+    Atomics.add(i32, tickCell, 1);
+    Atomics.notify(i32, tickCell);
+  };
+  const callMailbox = (): void => {
+    if (Atomics.load(i32, attendedCell) === 0) return;
+    Atomics.add(i32, callCell, 1);
+    Atomics.notify(i32, callCell);
+  };
+  const wake = (): void => {
+    wakeWorkers();
+    callMailbox();
+  };
+  /** Spins before sleeping: other threads often finish in less time than a system takes to wake this one. */
+  const spin = (cell: number, seen: number): void => {
+    for (let i = 0; i < spins && Atomics.load(i32, cell) === seen; i++);
+  };
+  const stopped = (): boolean => Atomics.load(i32, stopCell) !== stopReason.none;
+  return {
+    stopped,
+    /** Wakes every thread that waits for something. */
+    wake,
+    /** Wakes all waiting threads except the mailbox. The mailbox itself uses this. */
+    wakeWorkers,
+    callMailbox,
+    stop(reason: keyof typeof stopReason): void {
+      Atomics.compareExchange(i32, stopCell, stopReason.none, stopReason[reason]);
+      wake();
+    },
+    /** A futex counter that is incremented at every change. */
+    tick: { now: () => Atomics.load(i32, tickCell) },
+    /** Blocks the calling thread while `cell` is still `seen`, but only for a short time. */
+    sleep(cell: number, seen: number): void {
+      spin(cell, seen);
+      Atomics.wait(i32, cell, seen, limits.gateWaitMs);
+    },
+    /**
+     * Blocks the worker thread until `ready()`, which is checked after every wake.
+     * @throws Stopped if the run is stopped
+     */
+    waitUntil(ready: () => boolean): void {
+      for (;;) {
+        const seen = Atomics.load(i32, tickCell); // before `ready`: a wake after it is not missed
+        if (stopped()) throw new Stopped();
+        if (ready()) return;
+        spin(tickCell, seen);
+        Atomics.wait(i32, tickCell, seen, limits.gateWaitMs);
+      }
+    },
+  };
+}
+
+/** Control words for ending a run before its last clock. */
+function openEnding(i32: Int32Array, wake: () => void) {
+  return {
+    /** Asks the run to end after its pass; `code` identifies the source, see earlyEnds. */
+    askEnd(code: number): void {
+      Atomics.compareExchange(i32, endingCell, 0, code);
+      wake();
+    },
+    /** Source of the request to end early; 0: none. */
+    endAsked: () => Atomics.load(i32, endingCell),
+    /** The clock after which a data-parallel run ends early; 0: it has not been decided. */
+    lastClock: () => Atomics.load(i32, lastClockCell),
+    setLastClock(clock: number): void {
+      Atomics.store(i32, lastClockCell, clock);
+      wake();
+    },
+    /** Notes that the program ends earlier than planned. */
+    endEarly: () => void Atomics.store(i32, endedCell, 1),
+    endedEarly: () => Atomics.load(i32, endedCell) === 1,
+    /** Requests a snapshot of the run's state, even if none is due yet. */
+    askState: () => void Atomics.store(i32, stateCell, 1),
+    stateAsked: () => Atomics.load(i32, stateCell) === 1,
+    stateTaken: () => void Atomics.store(i32, stateCell, 0),
+  };
+}
+
+/** Wake-up calls to the mailbox. They are kept rare: waking its event loop takes longer than a short clock. */
+function openCalls(i32: Int32Array, callMailbox: () => void) {
+  const { clocks } = controlLine;
+  return {
+    /** A futex counter that is incremented at every wake-up call. */
+    calls: { cell: callCell, now: () => Atomics.load(i32, callCell) },
+    /** The mailbox answers calls from now on. */
+    attend: () => void Atomics.store(i32, attendedCell, 1),
+    /**
+     * `told`: the last clock sent to other hosts. A worker wakes the mailbox once it has reached clock `due`, and also
+     * before it waits.
+     */
+    setDue(told: number, due: number): void {
+      Atomics.store(i32, toldCell, told);
+      Atomics.store(i32, dueCell, due);
+    },
+    /**
+     * Called before `worker` waits for the clocks of others. If other hosts have not been told its clock yet, this
+     * wakes the mailbox to tell them: they may be waiting for it.
+     */
+    callForWait(worker: number): void {
+      if (Atomics.load(i32, word(clocks, worker)) > Atomics.load(i32, toldCell)) callMailbox();
+    },
+  };
+}
+
+/** Clocks and pushes of the actors of this host. */
+function openClocks(i32: Int32Array, workers: number, { wake, wakeWorkers, callMailbox }: Waits) {
+  const { clocks, pushed, met } = controlLine;
+  const minimum = (line: number, count = workers): number => {
+    let least = Infinity;
+    for (let worker = 0; worker < count; worker++) {
+      least = Math.min(least, Atomics.load(i32, word(line, worker)));
+    }
+    return least;
+  };
+  return {
+    /** The minimum clock of all workers, or of the first `count`. */
+    minClock: (count?: number) => minimum(clocks, count),
+    minPushed: () => minimum(pushed),
+    /** Sum of the clocks that this host's workers have finished: it grows whenever a worker has folded deltas. */
+    foldedClocks(): number {
+      let sum = 0;
+      for (let worker = 0; worker < workers; worker++)
+        sum += Atomics.load(i32, word(clocks, worker));
+      return sum;
+    },
+    clock: (actor: number) => Atomics.load(i32, word(clocks, actor)),
+    setClock(actor: number, clock: number): void {
+      Atomics.store(i32, word(clocks, actor), clock);
+      wakeWorkers();
+      if (clock >= Atomics.load(i32, dueCell)) callMailbox();
+    },
+    /** Like `setClock`, but wakes no thread: other threads wait for the next step, not for the clock. */
+    noteClock: (actor: number, clock: number) =>
+      void Atomics.store(i32, word(clocks, actor), clock),
+    pushed: (worker: number) => Atomics.load(i32, word(pushed, worker)),
+    setPushed(worker: number, pushes: number): void {
+      Atomics.store(i32, word(pushed, worker), pushes);
+      wake();
+    },
+    /** Publishes that `worker` has written deltas in `clock`. Call it before marking the push as done. */
+    setLogged: (worker: number, clock: number) =>
+      void Atomics.store(i32, word(pushed, worker, 1), clock + 1),
+    /** True if no worker wrote deltas in `clock`. All workers must have pushed it. */
+    isBlank(clock: number): boolean {
+      for (let worker = 0; worker < workers; worker++) {
+        if (Atomics.load(i32, word(pushed, worker, 1)) === clock + 1) return false;
+      }
+      return true;
+    },
+    /** The clock of the last barrier between passes: see openPassKeeping. */
+    met: () => Atomics.load(i32, controlIndex(met)),
+    setMet(clock: number): void {
+      Atomics.store(i32, controlIndex(met), clock);
+      wake();
+    },
+    /** Number of the last file request that the supervisor has completed: see Filing. */
+    filed: () => Atomics.load(i32, controlIndex(met, 1)),
+    setFiled(number: number): void {
+      Atomics.store(i32, controlIndex(met, 1), number);
+      wake();
+    },
+  };
+}
+
+/** Clocks of other hosts. Setters wake no thread: call `wake` after the last one. */
+function openOthers(i32: Int32Array) {
+  const { shardClock, tableClocks, awaited } = controlLine;
+  return {
+    /** How many clocks of the other hosts are included in this host's own rows. */
+    shardClock: () => Atomics.load(i32, controlIndex(shardClock)),
+    setShardClock: (clock: number) => void Atomics.store(i32, controlIndex(shardClock), clock),
+    /** How many clocks of the other hosts are included in the cached rows of `table`. */
+    tableClock: (table: number) => Atomics.load(i32, word(tableClocks, table)),
+    setTableClock: (table: number, clock: number) =>
+      void Atomics.store(i32, word(tableClocks, table), clock),
+    /** The host that this one waits for, and the clock of that host. Set by the mailbox of a profiled run. */
+    awaitedHost(): { readonly rank: number; readonly clock: number } | undefined {
+      const rank = Atomics.load(i32, controlIndex(awaited)) - 1;
+      const clock = Atomics.load(i32, controlIndex(awaited, 1));
+      return rank < 0 ? undefined : { rank, clock };
+    },
+    setAwaitedHost(rank: number | undefined, clock: number): void {
+      Atomics.store(i32, controlIndex(awaited, 1), clock);
+      Atomics.store(i32, controlIndex(awaited), (rank ?? -1) + 1);
+    },
+  };
+}
+
+/** Workers' requests ("wants") for rows of other hosts. */
+function openWants(i32: Int32Array) {
+  const { granted } = controlLine;
+  return {
+    /** Number of a worker's row requests that have been answered, in any order. */
+    granted: (worker: number) => Atomics.load(i32, word(granted, worker)),
+    grant: (worker: number) => void Atomics.add(i32, word(granted, worker), 1),
+    /** Bit mask of a worker's pending prefetches. */
+    prefetching: (worker: number) => Atomics.load(i32, word(granted, worker, 1)),
+    beginPrefetch: (worker: number, slot: number) =>
+      void Atomics.or(i32, word(granted, worker, 1), 1 << slot),
+    /** Wakes no thread, since none waits for a prefetch. */
+    endPrefetch: (worker: number, slot: number) =>
+      void Atomics.and(i32, word(granted, worker, 1), ~(1 << slot)),
+  };
+}
+
+/** Activity and progress of each actor. */
+function openActivities(i32: Int32Array, stopped: () => boolean) {
+  const { state } = controlLine;
+  return {
+    /** Publishes the activity of `thread`; each change counts as progress. */
+    setActivity(thread: number, now: Activity): void {
+      Atomics.store(i32, word(state, thread), activity[now]);
+      Atomics.add(i32, word(state, thread, 1), 1);
+    },
+    /** Signals progress within a long activity. @throws Stopped when the run is stopped. */
+    poll(thread: number): void {
+      Atomics.add(i32, word(state, thread, 1), 1);
+      if (stopped()) throw new Stopped();
+    },
+    /** The activity of `thread`, and a count that grows whenever it makes progress. */
+    activityOf(thread: number): { readonly now: Activity; readonly steps: number } {
+      const code = Atomics.load(i32, word(state, thread));
+      return {
+        now: activities[code] ?? 'idle',
+        steps: Atomics.load(i32, word(state, thread, 1)),
+      };
+    },
+  };
+}
+
+type Waits = ReturnType<typeof openWaits>;
+export type Control = ReturnType<typeof openControl>;
+
+export function openControl({ i32 }: Arena, workers: number) {
+  const waits = openWaits(i32, workers);
+  return {
+    workers,
+    reset: () => reset(i32),
+    ...waits,
+    ...openEnding(i32, waits.wake),
+    ...openCalls(i32, waits.callMailbox),
+    ...openClocks(i32, workers, waits),
+    ...openOthers(i32),
+    ...openWants(i32),
+    ...openActivities(i32, waits.stopped),
+  };
+}

@@ -1,0 +1,128 @@
+// Types shared within this folder: a table's declaration, its memory layout, and the memory and kernels of a fold.
+import type { Policy } from './freshness.ts';
+import type { Prng } from '../../base/prng.ts';
+import type { Arena } from '../memory/arena.ts';
+import type { Kernels } from '../memory/signatures.ts';
+
+export type TableSpec = {
+  readonly name: string;
+  readonly rows: number;
+  readonly columns: number;
+  /** Default f32. i32 sums are exact in any order. */
+  readonly type?: 'f32' | 'i32';
+  /**
+   * Default dense. Sparse rows hold only their nonzero entries, by column. With `sorted`, a push reads them by
+   * value, the largest first and equal ones by column. That costs a copy: use it for rows that are read in part,
+   * like the topics of a word.
+   */
+  readonly layout?: 'dense' | 'sparse' | 'sorted';
+  /** Clocks that a read may lag. Default: the run's staleness. 0 is bulk-synchronous. */
+  readonly staleness?: number;
+  /**
+   * How `push` accesses the table. `snapshot` (default): it reads all rows, as they were before the push began. `rows`:
+   * it reads only the rows that `reads` declares. `owned`: it reads and writes in place; for programs whose schedule
+   * gives the workers disjoint rows. `none`: it never reads.
+   */
+  readonly access?: 'snapshot' | 'rows' | 'owned' | 'none';
+  /**
+   * For dense tables with access `rows` on several hosts: the maximum number of other hosts' rows that a host caches.
+   * Rows that were not used recently are evicted. The cache must hold all rows that the workers of a host read and
+   * write in a clock, and in the clocks that they may be ahead. The host's memory holds only its own rows and the
+   * cached ones, even at the end of the run.
+   */
+  readonly cacheRows?: number;
+  /** Rule by which the owner of a row applies deltas; by default it adds them. */
+  readonly reducer?: Reducer;
+  /** Values of a dense table before the first push; default 0. Only for tables that the program's `tables` declares. */
+  readonly initial?: Initial;
+};
+
+export type TablePlan = Required<
+  Omit<TableSpec, 'staleness' | 'layout' | 'reducer' | 'cacheRows' | 'initial'>
+> & {
+  readonly id: number;
+  readonly layout: 'dense' | 'sparse';
+  /** Order in which a push finds the entries of a sparse row. */
+  readonly order: 'column' | 'value';
+  readonly policy: Policy;
+  readonly reducer: ReducerPlan | undefined;
+  /** True if the sum of a clock's deltas replaces the whole table. */
+  readonly replaces: boolean;
+  /** If set, rows of other hosts are in cache slots, and only own rows can be addressed through `at`. */
+  readonly cache: CachePlan | undefined;
+  readonly rowBytes: number;
+  /**
+   * Byte offset of the rows (dense) or of the directory (sparse). For a cached table it is the offset that row 0 would
+   * have. That may be negative, which works because kernels compute addresses modulo 2^32.
+   */
+  readonly at: number;
+};
+
+/** Initial values of a row, one for each column. `prng` depends on the run's seed and the row. */
+export type Initial = (row: number, prng: Prng) => ArrayLike<number>;
+
+export type FoldPlace = {
+  readonly arena: Arena;
+  readonly kernels: Kernels;
+  /** Exports of the program's own module, for reducers. */
+  readonly userKernels: Readonly<Record<string, (...args: number[]) => number>>;
+  /** Scratch for merging sparse rows, and for reducers: reserved when it is first read. */
+  readonly scratch: number;
+  readonly scratchBytes: number;
+};
+
+/** The half-open range of rows [first, last). */
+export type RowRange = { readonly first: number; readonly last: number };
+
+export type CachePlan = {
+  readonly own: RowRange;
+  /** Address of the first own row. */
+  readonly base: number;
+  readonly slots: number;
+  /** Address of slot 0. */
+  readonly at: number;
+  /** An i32 for each row: its slot + 1, or 0. */
+  readonly map: number;
+  /** 4 × i32 for each slot: { row + 1 or 0, pins, used since the hand's last round, 0 }. */
+  readonly slotWords: number;
+  /** { hand, count }, then the numbers of the evicted rows, which must be reported to their owners. */
+  readonly gone: number;
+};
+
+/**
+ * Methods by which the owner of a dense row applies a delta:
+ *
+ * - `nonnegative`: A ← max(0, A + Δ).
+ * - `softThreshold`: A + Δ, moved towards 0 by the given amount: the proximal step of the L1 norm.
+ * - `adaRevision`: Δ is an unscaled step, that is, a negative gradient. It is scaled for each parameter by
+ *   initialStep / √(1 + Σ squares), and revised for the deltas that others have applied since it was computed
+ *   (McMahan & Streeter 2014). Keeps 16 bytes for each parameter next to the table.
+ * - `kernel`: an export of the program's own kernel module, called with
+ *   (count, rowBytes, rows, deltas, base): for i < count, the row whose number is the i-th i32 at
+ *   `rows` is at base + number · rowBytes and receives the delta row at deltas + i · rowBytes.
+ *   It returns −1, or the number of a row that is not finite.
+ *
+ * - `replace`: the sum of a clock's deltas replaces the whole table: rows without deltas become 0. For programs
+ *   without `schedule` whose tables all have staleness 0. A clock that changes nothing leaves the table as it is.
+ *
+ * Each row of each inc is reduced as one delta. Unless the run is bulk-synchronous, another host sums its incs
+ * before sending them, so each batch has one delta per row. A row of zeros is skipped.
+ */
+export type Reducer =
+  | 'nonnegative'
+  | 'replace'
+  | { readonly softThreshold: number }
+  | { readonly adaRevision: { readonly initialStep: number } }
+  | { readonly kernel: string };
+
+/** How a delta is added. `replace` has no such rule: it clears the table before a clock, see `forget` in fold.ts. */
+type Rule = Exclude<Reducer, 'replace'>;
+
+export type ReducerPlan = {
+  readonly how: Rule;
+  /** The rows of this host: only these are reduced. */
+  readonly own: RowRange;
+  /** Address that the state of row 0 would have, and the stride between rows' states in bytes. */
+  readonly state: number;
+  readonly stateBytes: number;
+};

@@ -1,0 +1,282 @@
+// Table views: a push reads and changes tables through them. There is one for each table and thread; the runtime
+// re-points it before every push.
+import { SystemError } from '../../base/errors.ts';
+import type { Arena } from '../memory/arena.ts';
+import type { Kernels } from '../memory/signatures.ts';
+import type { DeltaLog } from './delta-log.ts';
+import { rankEntries, sparseRow, type Entries } from './sparse-rows.ts';
+import type { TablePlan } from './types.ts';
+
+/** A table as a push sees it. Byte offsets are for kernels. */
+export type TableView = {
+  readonly rows: number;
+  readonly columns: number;
+  /** Bytes from one row to the next: 4 · columns, rounded up to a multiple of 16. */
+  readonly rowBytes: number;
+  /**
+   * Address of the rows: row r is at `at + r · rowBytes`; with access `rows`, r is the index among the declared rows.
+   * Valid until the push returns. Do not write here unless the table is `owned`.
+   */
+  readonly at: number;
+  /**
+   * A copy of one row, as it was before this push began: the push's own incs are not included. With access `rows`,
+   * `row` is the index among the declared rows.
+   *
+   *     const weights = ctx.table('weights').get(7); // Float32Array of columns, or Int32Array
+   */
+  get(row: number): Float32Array | Int32Array;
+  /** The nonzero entries of a sparse row, ordered by column. Layout `sorted`: by descending value, ties by column. */
+  getSparse(row: number): Entries;
+  /**
+   * All rows that this push may read, each with its number in the table; with access `rows` the declared ones in
+   * their order. Each is a copy, as from `get`.
+   *
+   *     for (const [row, values] of ctx.table('weights').each()) …
+   */
+  each(): Generator<readonly [row: number, values: Float32Array | Int32Array]>;
+  /** Like `each`, but for a sparse table: with entries as from `getSparse`. */
+  eachSparse(): Generator<readonly [row: number, entries: Entries]>;
+  /**
+   * Adds `delta` to a row of a dense table: a value for each column. It becomes visible to readers when this clock
+   * ends, together with all other incs of the push. @throws ERR_PROGRAM for a row or column that the table does not
+   * have, ERR_LIMIT when the log is full
+   */
+  inc(row: number, delta: ArrayLike<number>): void;
+  incSparse(row: number, columns: ArrayLike<number>, values: ArrayLike<number>): void;
+  /**
+   * Adds values[i] to column columns[i] of a dense row. Only these entries are logged and sent, 8 bytes each. A
+   * repeated column gets the sum of its values. @throws ERR_PROGRAM for a row or column that the table does not have,
+   * ERR_LIMIT when the log is full
+   */
+  incColumns(row: number, columns: ArrayLike<number>, values: ArrayLike<number>): void;
+  /** Adds values[i] to column first + i of a dense row: 4 bytes each. @throws as `incColumns` */
+  incSpan(row: number, first: number, values: ArrayLike<number>): void;
+  /** Address of zeroed deltas for `count` rows from `first` on, `rowBytes` apart. A kernel accumulates into them. */
+  incRange(first: number, count: number): number;
+  /** Address of zeroed deltas, `rowBytes` apart, for the `count` rows whose numbers (i32) are at `rowsAt`. */
+  incRows(rowsAt: number, count: number): number;
+};
+
+export type MutableView = TableView & {
+  /**
+   * Makes the view read from `at` and write to `log`. `readable` is the number of rows at `at`. `list` is the address
+   * of their row numbers (i32); without it they are the first rows of the table.
+   */
+  point(at: number, log: DeltaLog, readable: number, list?: number): void;
+  /** Refuses all further changes: the push has returned. */
+  close(): void;
+};
+
+function lengthError(table: TablePlan, what: string, got: number | string): SystemError {
+  const rule = `table "${table.name}" has ${table.columns} columns`;
+  return new SystemError('ERR_PROGRAM', `${rule}, ${what} ${got}`);
+}
+
+function checkRow(table: TablePlan, row: number): void {
+  if (Number.isInteger(row) && row >= 0 && row < table.rows) return;
+  const rule = `table "${table.name}" has rows 0 to ${table.rows - 1}`;
+  throw new SystemError('ERR_PROGRAM', `${rule}, got ${row}`);
+}
+
+function checkLayout(
+  { name, layout }: TablePlan,
+  wanted: TablePlan['layout'],
+  what: string,
+  instead: string,
+): void {
+  if (layout === wanted) return;
+  const rule = `table "${name}" is ${layout}: ${what} is for ${wanted} rows`;
+  throw new SystemError('ERR_PROGRAM', `${rule}; use ${instead}`);
+}
+
+/** Folding would reject a non-finite value too, but checking here lets the message name the line that wrote it. */
+function checkFinite({ name }: TablePlan, row: number, values: ArrayLike<number>): void {
+  for (let i = 0; i < values.length; i++) {
+    if (Number.isFinite(values[i])) continue;
+    const what = `table "${name}", row ${row}: the update is not finite, ${values[i]} at ${i}`;
+    const remedy = 'training diverged, or a division by 0: take smaller steps';
+    throw new SystemError('ERR_NOT_FINITE', `${what}; ${remedy}`);
+  }
+}
+
+/** Rejects fractions for an integer table, which would truncate them. */
+function checkValues({ name, type }: TablePlan, values: ArrayLike<number>): void {
+  if (type === 'f32') return;
+  const broken = Array.from(values).find((value) => !Number.isInteger(value));
+  if (broken === undefined) return;
+  const rule = `table "${name}" is i32 and adds whole numbers`;
+  throw new SystemError('ERR_PROGRAM', `${rule}, got ${broken}; use type f32`);
+}
+
+type Writes = Pick<
+  TableView,
+  'inc' | 'incSparse' | 'incColumns' | 'incSpan' | 'incRange' | 'incRows'
+>;
+
+/** The writing side of a view; `writer` returns the log of the present push. */
+function openWrites(
+  arena: Arena,
+  kernels: Kernels,
+  table: TablePlan,
+  writer: () => DeltaLog,
+): Writes {
+  const { columns } = table;
+  const words = table.type === 'i32' ? arena.i32 : arena.f32;
+  const checkDense = (what: string) => checkLayout(table, 'dense', what, 'incSparse');
+  const incEntries: TableView['incSparse'] = (row, columnIndices, values) => {
+    checkRow(table, row);
+    const count = columnIndices.length;
+    if (values.length !== count) throw lengthError(table, 'values for', values.length);
+    for (let i = 0; i < count; i++) {
+      const column = columnIndices[i] ?? -1;
+      const known = Number.isInteger(column) && column >= 0 && column < columns;
+      if (!known) throw lengthError(table, 'inc names column', column);
+    }
+    checkValues(table, values);
+    const deltas = writer();
+    const place = deltas.entries(table, row, count);
+    arena.i32.set(columnIndices, place.columns / 4);
+    words.set(values, place.values / 4);
+    const isFloat = table.type === 'f32' ? 1 : 0;
+    deltas.trim(kernels.entries_sort(isFloat, count, place.columns, place.values));
+  };
+  return {
+    inc(row, delta) {
+      checkDense('inc');
+      checkRow(table, row);
+      if (delta?.length === undefined) {
+        throw lengthError(table, 'inc takes a list with a number for each, got', typeof delta);
+      }
+      if (delta.length !== columns) throw lengthError(table, 'inc gives', delta.length);
+      checkValues(table, delta);
+      words.set(delta, writer().range(table, row, 1) / 4);
+    },
+    incSparse: incEntries,
+    incColumns(row, columnIndices, values) {
+      checkDense('incColumns');
+      incEntries(row, columnIndices, values);
+    },
+    incSpan(row, first, values) {
+      checkDense('incSpan');
+      checkRow(table, row);
+      const last = first + values.length;
+      const fits = Number.isInteger(first) && first >= 0 && last <= columns;
+      if (!fits) throw lengthError(table, 'incSpan names', `${first} to ${last - 1}`);
+      checkValues(table, values);
+      words.set(values, writer().span(table, row, first, values.length) / 4);
+    },
+    incRange(first, count) {
+      checkDense('incRange');
+      return writer().range(table, first, count);
+    },
+    incRows(rowsAt, count) {
+      checkDense('incRows');
+      return writer().rows(table, rowsAt, count);
+    },
+  };
+}
+
+/** Wraps the writes with a check for non-finite values. Used for users' programs. */
+function careful(table: TablePlan, writes: Writes): Writes {
+  // A reducer may have a use for values that are not finite.
+  if (table.type === 'i32' || table.reducer !== undefined) return writes;
+  const { inc, incSparse, incColumns, incSpan } = writes;
+  return {
+    ...writes,
+    inc(row, delta) {
+      if (delta?.length === table.columns) checkFinite(table, row, delta);
+      inc(row, delta);
+    },
+    incSparse(row, columns, values) {
+      checkFinite(table, row, values);
+      incSparse(row, columns, values);
+    },
+    incColumns(row, columns, values) {
+      checkFinite(table, row, values);
+      incColumns(row, columns, values);
+    },
+    incSpan(row, first, values) {
+      checkFinite(table, row, values);
+      incSpan(row, first, values);
+    },
+  };
+}
+
+function misplacedInc({ name }: TablePlan, isLate: boolean): SystemError {
+  if (!isLate) return new SystemError('ERR_PROGRAM', `table "${name}": inc is for push and pull`);
+  const rule = `table "${name}": an inc after its push has returned, in a callback`;
+  const remedy = 'nothing waits for it: load files at the top of the module, with await';
+  return new SystemError('ERR_PROGRAM', `${rule}\n${remedy}`);
+}
+
+/** A view over one table. `isOwn`: the program is a user's, not built in. */
+export function openView(
+  arena: Arena,
+  kernels: Kernels,
+  table: TablePlan,
+  isOwn = false,
+): MutableView {
+  const { rows, columns, rowBytes } = table;
+  const words = table.type === 'i32' ? arena.i32 : arena.f32;
+  let at = table.at;
+  let log: DeltaLog | undefined;
+  let readable = 0;
+  let list: number | undefined;
+  let isClosed = false;
+  const writer = (): DeltaLog => {
+    if (log === undefined) throw misplacedInc(table, isClosed);
+    return log;
+  };
+  const checkRead = (row: number) => {
+    checkRow(table, row);
+    if (row < readable) return;
+    const rule = `table "${table.name}" with access "${table.access}" gives a push ${readable} rows`;
+    throw new SystemError('ERR_PROGRAM', `${rule}, get names ${row}`);
+  };
+  const numberOf = (index: number): number =>
+    list === undefined ? index : (arena.i32[list / 4 + index] ?? 0);
+  const get = (row: number): Float32Array | Int32Array => {
+    checkLayout(table, 'dense', 'get', 'getSparse');
+    checkRead(row);
+    const from = (at + row * rowBytes) / 4;
+    return words.slice(from, from + columns);
+  };
+  const getSparse = (row: number): Entries => {
+    checkLayout(table, 'sparse', 'getSparse', 'get');
+    checkRead(row);
+    const found = sparseRow(arena, { ...table, at }, row);
+    const slice = (view: Float32Array | Int32Array, from: number) =>
+      view.slice(from / 4, from / 4 + found.count);
+    const names = slice(arena.i32, found.columns) as Int32Array;
+    const entries = { columns: names, values: slice(words, found.values) };
+    return table.order === 'value' ? rankEntries(entries) : entries;
+  };
+  const writes = openWrites(arena, kernels, table, writer);
+  return {
+    rows,
+    columns,
+    rowBytes,
+    get at() {
+      return at;
+    },
+    point(rowsAt, deltaLog, rowsToRead, listAt) {
+      readable = rowsToRead;
+      list = listAt;
+      at = rowsAt;
+      log = deltaLog;
+    },
+    close() {
+      log = undefined;
+      isClosed = true;
+    },
+    get,
+    getSparse,
+    *each() {
+      for (let i = 0; i < readable; i++) yield [numberOf(i), get(i)];
+    },
+    *eachSparse() {
+      for (let i = 0; i < readable; i++) yield [numberOf(i), getSparse(i)];
+    },
+    ...(isOwn ? careful(table, writes) : writes),
+  };
+}

@@ -1,0 +1,102 @@
+// Schedules that run in passes and can be checkpointed. Between two passes, a run's whole state is `State` (plain
+// data) plus a prefix of some buffers. It can be saved after any pass. The run can then resume in another process,
+// with another number of threads, and still produce the same model.
+import type { PrngState } from '../../base/prng.ts';
+import type { ScheduleContext } from './program.ts';
+import type { StepState } from './steps.ts';
+import type { Plain, Parts, Spread } from './pass-state.ts';
+
+/** Saved state of a run after a pass. */
+export type Kept = {
+  /** Clock at which the next pass begins. */
+  readonly clock: number;
+  /** The last pass that the program has reported, if any. */
+  readonly pass?: number | undefined;
+  /** Number of partitions; it can decide the order in which sums are added up. */
+  readonly partitions: number;
+  readonly hosts: number;
+  /** State of the schedule's random generator at `clock`. It is saved because the pass may have advanced it. */
+  readonly random?: PrngState | undefined;
+  readonly state: Plain;
+  readonly parts: Readonly<Record<string, Uint8Array>>;
+  /** Sizes in bytes of the parts that are stored in separate files; absent if `parts` has all. */
+  readonly filed?: Readonly<Record<string, number>> | undefined;
+};
+
+/** One host's slice of a state part: `bytes` bytes from offset `from`, at address `at`. `whole`: the part's size. */
+export type HeldBytes = {
+  readonly name: string;
+  readonly from: number;
+  readonly bytes: number;
+  readonly whole: number;
+  readonly at: number;
+};
+
+/** A request to each host to write its parts to files, or to read them back. The run waits until that is done. */
+export type Filing = {
+  readonly way: 'save' | 'restore';
+  /** Sequence number of the request within the run, from 1. */
+  readonly number: number;
+  readonly parts: readonly HeldBytes[];
+};
+
+type Walk<Work, Answer, T> = Generator<readonly Work[], T, readonly Answer[]>;
+
+export type Passes<Work, Answer, State> = {
+  /** The state before the first pass. */
+  begin(): Walk<Work, Answer, State>;
+  /** Converts a state that an earlier version may have saved. All parts of the state are on this host. */
+  restored?(state: State): void;
+  /** Carries out a pass, which changes the state. Returns whether it was the last one. */
+  pass(state: State): Walk<Work, Answer, boolean>;
+  /** The buffers and tables to save. Undefined if the state after this pass is too large to save. */
+  keeps(state: State): Parts | undefined;
+  /** The spread state to save: either fixed, or a function of the state. */
+  readonly spread?: Spread | ((state: State) => Spread | undefined);
+  /**
+   * Called before saving, in a run on several hosts: shares the per-row parts that only their own hosts hold. Like
+   * `spread`, this advances the clock. Use it only in schedules whose random numbers do not depend on the clock.
+   */
+  gather?(state: State): Walk<Work, Answer, unknown>;
+};
+
+/**
+ * Runs all passes, or the remaining ones if the run resumes from a saved state, and returns the final state. Call it
+ * inside a stepwise schedule. Steps before it, such as reading rows, run again in a resumed process.
+ *
+ *     ...stepwise(function* (ctx) {
+ *       yield* openRows(ctx);
+ *       const state = yield* walkPasses(ctx, { begin, pass, keeps });
+ *       writeResults(ctx, state);
+ *     })
+ */
+export function* walkPasses<Options, Work, Answer, State extends Plain>(
+  ctx: ScheduleContext<Options, StepState<Work, Answer>>,
+  { begin, restored, pass, keeps, gather, spread }: Passes<Work, Answer, State>,
+): Walk<Work, Answer, State> {
+  const spreadOf = (state: State) => (typeof spread === 'function' ? spread(state) : spread);
+  const resumed = ctx.resume((state) => spreadOf(state as State)?.sizes) as State | undefined;
+  if (resumed !== undefined) {
+    restored?.(resumed);
+    const own = spreadOf(resumed);
+    if (own) yield* asked(ctx.sendHome(own));
+  }
+  const state = resumed ?? (yield* begin());
+  while (!(yield* pass(state))) {
+    if (ctx.saving && keeps(state) !== undefined) {
+      if (gather && ctx.hosts.length > 1) yield* gather(state);
+      const own = spreadOf(state);
+      if (own) yield* asked(ctx.collect(own));
+    }
+    ctx.passed(() => {
+      const [parts, pieces] = [keeps(state), spreadOf(state)?.sizes];
+      return parts && { state, parts, ...(pieces && { pieces }) };
+    });
+  }
+  return state;
+}
+
+/** Yields the runtime's own work items as one step, unless there are none. */
+function* asked(works: readonly never[]): Generator<readonly never[], void> {
+  if (works.length > 0) yield works;
+}

@@ -1,0 +1,93 @@
+// A schedule written as a generator: `const partials = yield works`. It reads from top to bottom instead of being a
+// state machine over phases; the scheduler still calls `schedule` and `pull`.
+import type { SampleBlock } from '../dataset/dataset.ts';
+import type { SampleRow } from '../dataset/rows/samples.ts';
+import type { PartitionedRows, PushContext, ScheduleContext } from './program.ts';
+
+export type Steps<Work, Partial> = Generator<readonly Work[], void, readonly Partial[]>;
+
+/** State of a stepwise schedule: the generator, and the partials that answer its last yield. */
+export type StepState<Work, Partial> = {
+  steps: Steps<Work, Partial> | undefined;
+  partials: readonly Partial[];
+};
+
+/** The `startSchedule`, `schedule` and `pull` of a program whose schedule is `steps`. */
+export function stepwise<Options, Work, Partial>(
+  steps: (ctx: ScheduleContext<Options, StepState<Work, Partial>>) => Steps<Work, Partial>,
+) {
+  return {
+    startSchedule: (): StepState<Work, Partial> => ({ steps: undefined, partials: [] }),
+    schedule(ctx: ScheduleContext<Options, StepState<Work, Partial>>) {
+      const { state } = ctx;
+      state.steps ??= steps(ctx);
+      const next = state.steps.next(state.partials);
+      return next.done === true ? undefined : next.value;
+    },
+    pull(ctx: ScheduleContext<Options, StepState<Work, Partial>>, partials: readonly Partial[]) {
+      ctx.state.partials = partials;
+    },
+  };
+}
+
+type PartitionRows = PartitionedRows<SampleRow, SampleBlock>['partitions'][number];
+
+/** Computes some sums over the rows of a partition. `about`: what the schedule asks, such as a list of variables. */
+type SumOf<Options> = (
+  rows: PartitionRows,
+  about: never,
+  ctx: PushContext<Options, undefined>,
+) => ArrayLike<number>;
+
+/** A request for sums, sent to all partitions. A worker replies with `Answers`, one for each of its partitions. */
+type Question = { readonly kind: string; readonly about: unknown };
+type Answers = readonly ArrayLike<number>[];
+
+/** Asks all partitions; returns the sum of their answers, added up in the order of partitions. */
+export type Ask<Sums> = <Kind extends keyof Sums & string>(
+  kind: Kind,
+  about: Sums[Kind] extends (rows: never, about: infer About, ctx: never) => unknown
+    ? About
+    : never,
+) => Generator<readonly Question[], Float64Array, readonly Answers[]>;
+
+function totalOf(lists: Answers): Float64Array {
+  const total = new Float64Array(lists[0]?.length ?? 0);
+  for (const list of lists) total.forEach((_, i) => (total[i]! += list[i]!));
+  return total;
+}
+
+/**
+ * Builds a program whose schedule needs only sums over all rows. `sums` has a function for each kind of sum. The
+ * result has the same bits on any number of threads and hosts.
+ *
+ *     ...sumwise({
+ *       sums: { column: (rows, j: number) => [rows.count, …] },
+ *       *steps(ctx, ask) {
+ *         const [count, sum] = yield* ask('column', 3);
+ *       },
+ *     }),
+ */
+export function sumwise<Options, Sums extends Readonly<Record<string, SumOf<Options>>>>({
+  sums,
+  steps,
+}: {
+  readonly sums: Sums;
+  steps(
+    ctx: ScheduleContext<Options, StepState<Question, Answers>>,
+    ask: Ask<Sums>,
+  ): Steps<Question, Answers>;
+}) {
+  return {
+    spread: true as const,
+    start: () => undefined,
+    push: (ctx: PushContext<Options, undefined>, { kind, about }: Question): Answers =>
+      ctx.rows().partitions.map((rows) => sums[kind]!(rows, about as never, ctx)),
+    ...stepwise<Options, Question, Answers>((ctx) =>
+      steps(ctx, function* (kind, about) {
+        const answers = yield Array.from({ length: ctx.workers }, () => ({ kind, about }));
+        return totalOf(answers.flat());
+      }),
+    ),
+  };
+}

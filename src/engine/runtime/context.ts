@@ -1,0 +1,166 @@
+// Makes the contexts that a program's functions receive, out of a thread's memory and the plan.
+import { SystemError } from '../../base/errors.ts';
+import type { Desk, Event, Sender } from './messages.ts';
+import { limits } from '../../base/limits.ts';
+import type { Arena } from '../memory/arena.ts';
+import type { Kernels } from '../memory/signatures.ts';
+import type { Gauge } from './gauge.ts';
+import type { WorkerTape } from './record/worker-tape.ts';
+import type { Control } from '../parameter-server/control.ts';
+import type { Followed } from './meter/thread-meter.ts';
+import type { TableLock } from '../parameter-server/lock.ts';
+import { openRowCache } from '../parameter-server/row-cache.ts';
+import type { Cached } from '../parameter-server/wire/slots.ts';
+import { openView, type MutableView, type TableView } from '../parameter-server/views.ts';
+import type { TablePlan, FoldPlace } from '../parameter-server/types.ts';
+import type { OwnArrays } from './own-arrays.ts';
+import { runtimeScratch, scratchOf } from './scratch.ts';
+import { reported } from './reported.ts';
+import { hostsOf, ledgerTable, type RunPlan } from './plan.ts';
+import { openSpread } from './spaces.ts';
+import type { Filing, Kept } from '../program/passes.ts';
+import type { AnyProgram, Context } from '../program/program.ts';
+
+/** Context of an actor's loop: its thread's number, the host's shared resources, and the plan. */
+export type Ground = {
+  readonly thread: number;
+  readonly arena: Arena;
+  readonly kernels: Kernels;
+  readonly userKernels: Context<unknown>['userKernels'];
+  readonly control: Control;
+  readonly lock: TableLock;
+  readonly events: Sender<Event>;
+  readonly plan: RunPlan;
+  /** For a run that is recorded or replayed. */
+  readonly tape?: WorkerTape;
+  /** Receives each checkpoint state for saving. */
+  readonly keep?: (kept: Kept) => void;
+  /** Asks the supervisor to write or read parts of a state; absent on hosts without threads. See Control.filed. */
+  readonly file?: (filing: Filing) => void;
+  /** For a run that is watched. */
+  readonly gauge?: Gauge;
+  /** In a profiled run, the mailbox calls this to report which other host it is waiting for. */
+  readonly onStanding?: Followed['onStanding'];
+  /** Clock for measuring waits: a simulator has its own. */
+  readonly nowMs: () => number;
+};
+
+/** Context of an actor's loop that calls functions of the program. */
+export type Stage = Ground & {
+  readonly program: AnyProgram;
+  /** Message queues to and from the scheduler, by worker. Only for workers that share the scheduler's thread. */
+  readonly desks?: readonly Desk[];
+};
+
+/** The memory and kernels that this thread uses for folding. */
+export function foldPlaceOf(stage: Ground): FoldPlace {
+  const { arena, kernels, userKernels } = stage;
+  return {
+    arena,
+    kernels,
+    userKernels,
+    scratchBytes: limits.runScratchBytes,
+    get scratch() {
+      return runtimeScratch(stage);
+    },
+  };
+}
+
+/** Returns a getter for a list with one value per table. The list grows when tables are created later. */
+export function perTable<T>(plan: RunPlan, make: (table: TablePlan) => T): () => readonly T[] {
+  const made: T[] = [];
+  return () => {
+    for (const table of plan.tables.slice(made.length)) made.push(make(table));
+    return made;
+  };
+}
+
+/** Caches of other hosts' rows, by table; undefined for a table without a cache. */
+export function cachesOf({ arena, plan }: Ground): () => readonly (Cached | undefined)[] {
+  return perTable(plan, (table) => {
+    const replica = plan.cluster?.replicas[table.id];
+    if (table.cache === undefined || replica === undefined) return undefined;
+    const cache = openRowCache(arena, table, table.cache, replica);
+    return { cache, deltas: replica.deltas, marks: replica.touched };
+  });
+}
+
+/** The `Setup` that a program receives, before it starts and in `barrier`. */
+export function setupOf(plan: RunPlan) {
+  const { options, data, partitions, seed, cluster } = plan;
+  const workers = cluster?.workers ?? plan.workers;
+  return { options, data, partitions, seed, workers, hosts: hostsOf(plan) };
+}
+
+/** Builds the part of the context that all functions of a program share. */
+export function makeContext(
+  stage: Stage,
+  clockNow: () => number,
+  arrays: OwnArrays,
+): Context<unknown> {
+  const { arena, kernels, userKernels, plan, thread, events, control } = stage;
+  return {
+    ...setupOf(plan),
+    arena,
+    kernels,
+    userKernels,
+    scratch: scratchOf(stage),
+    array: arrays.make,
+    buffer(name) {
+      const at = plan.buffers[name];
+      if (at !== undefined) return at;
+      const declared = Object.keys(plan.buffers).filter((each) => !each.startsWith('#'));
+      const known = declared.join(', ') || 'none';
+      throw new SystemError('ERR_PROGRAM', `no buffer "${name}"; the program declares ${known}`);
+    },
+    pieces: openSpread(arena, plan),
+    poll: () => control.poll(thread),
+    report(values) {
+      if (typeof values !== 'object' || values === null) {
+        const rule = 'report takes names with numbers, as in ctx.report({ objective: 0.5 })';
+        throw new SystemError('ERR_PROGRAM', `${rule}, got ${String(values)}`);
+      }
+      events.offer({ kind: 'progress', clock: clockNow(), values: reported(values) });
+    },
+  };
+}
+
+export type Views = {
+  table(name: string): TableView;
+  all(): readonly MutableView[];
+  /** Closes the tables of a user's program after its push has returned: they refuse later changes. */
+  close(): void;
+};
+
+/** A view on each table of the plan, found by name. */
+export function makeViews(stage: Stage): Views {
+  const { arena, kernels, plan } = stage;
+  const isOwn = !('builtIn' in plan.program);
+  const all = perTable(plan, (table) => openView(arena, kernels, table, isOwn));
+  const byName = new Map<string, MutableView>();
+  return {
+    all,
+    close() {
+      // The ledger is written by the runtime, after the push.
+      const isClosed = (_: MutableView, id: number) => plan.tables[id]?.name !== ledgerTable;
+      if (isOwn) for (const view of all().filter(isClosed)) view.close();
+    },
+    table(name) {
+      if (byName.size < plan.tables.length) {
+        all().forEach((view, id) => byName.set(plan.tables[id]?.name ?? '', view));
+      }
+      const view = byName.get(name);
+      if (view !== undefined) return view;
+      // Names of the runtime's tables begin with #.
+      const declared = plan.tables.filter((table) => !table.name.startsWith('#'));
+      const known = declared.map((table) => table.name).join(', ') || 'none';
+      throw new SystemError('ERR_PROGRAM', `no table "${name}"; the program declares ${known}`);
+    },
+  };
+}
+
+/**
+ * Number of the scheduler's random stream. The scheduler has a stream of its own, so that its random numbers do not
+ * depend on the number of workers.
+ */
+export const schedulerStream = -1;

@@ -1,0 +1,39 @@
+// An actor's loop is a generator. It yields conditions to wait for, and notices of finished pushes. A real thread
+// blocks on the conditions (runLoop); the simulator advances virtual time instead (src/engine/simulator).
+import { Stopped, type Activity } from '../parameter-server/control.ts';
+import type { Stage } from './context.ts';
+
+export type Step =
+  /** In a replay: the loop is about to take the table lock. */
+  | { readonly kind: 'ready' }
+  /** `until` may consume the awaited item, so the loop must continue as soon as it has returned true. */
+  | { readonly kind: 'wait'; readonly why: Activity; readonly until: () => boolean }
+  /** A push has finished, but its deltas are not visible yet. In a scheduled run, `partition` is the worker. */
+  | { readonly kind: 'pushed'; readonly clock: number; readonly partition: number };
+
+export type Loop<Summary> = {
+  readonly steps: Generator<Step, void>;
+  summary(stopped: boolean): Summary;
+};
+
+/** Runs a loop to its end, or until the run is stopped. Blocks its thread. */
+export function runLoop<Summary>(
+  { control, thread, gauge, nowMs }: Stage,
+  loop: Loop<Summary>,
+): Summary {
+  try {
+    for (const step of loop.steps) {
+      if (control.stopped()) throw new Stopped();
+      if (step.kind !== 'wait') continue;
+      control.setActivity(thread, step.why);
+      if (step.why === 'waitingForClocks') control.callForWait(thread);
+      const sinceMs = gauge ? nowMs() : 0;
+      control.waitUntil(step.until);
+      gauge?.waited(nowMs() - sinceMs);
+    }
+  } catch (thrown) {
+    if (!(thrown instanceof Stopped)) throw thrown;
+    return loop.summary(true);
+  }
+  return loop.summary(false);
+}

@@ -1,0 +1,185 @@
+// Messages in a host's mailboxes, one union per conversation, as MessagePack records.
+//
+//   scheduler ── Assignment ──▶ worker        what to update next
+//   worker    ── Report     ──▶ scheduler     the partial result of one assignment
+//   actor     ── Event      ──▶ supervisor    progress, log lines and phases of schedules
+//   worker    ── Wanted     ──▶ mailbox       rows of other hosts that a read misses
+//
+// For a scheduled program on several hosts all of them pass through the mailboxes:
+//
+//   scheduler ── Order ──▶ mailbox of rank 0 ══▶ mailbox of rank r ── Assignment ──▶ worker
+//   scheduler ◀── Reported ── mailbox of rank 0 ◀══ mailbox of rank r ◀── Said ── worker
+//
+// Plain readonly data; arrays of numbers stay in shared memory and travel as byte offsets.
+import { joined } from '../../base/joined.ts';
+import { SystemError } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
+import type { Progress, ScheduleEvent } from '../program/events.ts';
+import type { RingReader, RingWriter } from '../memory/ring.ts';
+import { copyOf, valueDecoder, valueEncoder } from '../transport/values.ts';
+
+export type Assignment =
+  | { readonly kind: 'work'; readonly clock: number; readonly work: unknown }
+  | { readonly kind: 'end' };
+
+export type Report = {
+  readonly kind: 'report';
+  readonly clock: number;
+  readonly partial: unknown;
+  /** Time that the push took. */
+  readonly pushMs: number;
+};
+
+/**
+ * Bytes for other hosts, as quadruples [at, space, from, bytes]: `at` is their address on this host; the other three
+ * locate them in a space (src/engine/runtime/spaces.ts).
+ */
+export type Shared = {
+  readonly kind: 'shared';
+  /** Rank of the receiver; −1: all other hosts. */
+  readonly to: number;
+  readonly parts: readonly number[];
+};
+
+/** A piece of spread state that moves to rank `to`. */
+export type Passed = {
+  readonly kind: 'passed';
+  readonly to: number;
+  readonly space: number;
+  readonly bytes: number;
+};
+
+/** Messages of a worker to its mailbox: first the shared bytes, then its report. */
+export type Said = Shared | Passed | Report;
+
+/** Messages of the scheduler to its mailbox. Workers are numbered through all hosts. */
+export type Order =
+  | Shared
+  | Passed
+  | {
+      readonly kind: 'work';
+      readonly worker: number;
+      readonly clock: number;
+      readonly work: unknown;
+    }
+  | { readonly kind: 'end'; readonly clocks: number };
+
+export type Reported = Omit<Report, 'kind'> & { readonly worker: number };
+
+/** A request for remote rows: `count` row numbers (i32) at `at`, which stay valid until the request is granted. */
+export type Wanted = {
+  readonly id: number;
+  readonly table: number;
+  readonly at: number;
+  /** −1: all rows of the table. */
+  readonly count: number;
+  readonly required: number;
+  /** Number of the worker's prefetch; undefined if the worker waits for these rows. */
+  readonly prefetch?: number;
+};
+
+export type Event =
+  | { readonly kind: 'progress'; readonly clock: number; readonly values: Progress }
+  /** `more`: the line goes on in the next event. */
+  | { readonly kind: 'log'; readonly line: string; readonly more?: true }
+  | ScheduleEvent;
+
+export type Sender<M> = { /** False when the mailbox is full. */ offer(message: M): boolean };
+export type Receiver<M> = { take(): M | undefined };
+
+/** A queue that replaces a ring between two loops on the same thread. Messages are copied, not encoded. */
+function handing<M, Taken = M>(): Sender<M> & Receiver<Taken> {
+  const waiting: Taken[] = [];
+  return {
+    offer: (message) => waiting.push(copyOf(message) as Taken) > 0,
+    take: () => waiting.shift(),
+  };
+}
+
+/** The two queues between the scheduler and a worker that share a thread. */
+export type Desk = {
+  readonly inbox: Sender<Assignment> & Receiver<Assignment>;
+  readonly reports: Sender<Said> & Receiver<Report>;
+};
+
+export const openDesk = (): Desk => ({ inbox: handing(), reports: handing<Said, Report>() });
+
+/** A typed sender over a ring. Unlike with `longSender`, the caller may drop a message that the ring refuses. */
+export function sender<M>(ring: RingWriter): Sender<M> {
+  const encoder = valueEncoder();
+  return {
+    offer(message) {
+      const record = encoder.encodeSharedRef(message);
+      checkLength(record.length, limits.messageBytesMax);
+      return ring.offer(record);
+    },
+  };
+}
+
+/** @throws ERR_LIMIT */
+function checkLength(bytes: number, most: number): void {
+  if (bytes <= most) return;
+  const remedy = 'put arrays into a shared buffer and send their place';
+  throw new SystemError('ERR_LIMIT', `a message is at most ${most} bytes, got ${bytes}: ${remedy}`);
+}
+
+/** First byte of each fragment of a long message; MessagePack never uses it. The second byte is 1 if more follow. */
+const pieceMark = 0xc1;
+const pieceBytes = limits.messageBytesMax - 2;
+
+function* piecesOf(message: Uint8Array): Generator<Uint8Array> {
+  for (let from = 0; from < message.length; from += pieceBytes) {
+    const to = Math.min(from + pieceBytes, message.length);
+    const piece = new Uint8Array(2 + to - from);
+    piece.set([pieceMark, to < message.length ? 1 : 0]);
+    piece.set(message.subarray(from, to), 2);
+    yield piece;
+  }
+}
+
+/**
+ * A typed sender that splits long messages into several records. The caller must offer the same message again until
+ * it is taken; `wake` tells the reader that a full ring holds a part of the message.
+ */
+export function longSender<M>(ring: RingWriter, wake: () => void): Sender<M> {
+  const encoder = valueEncoder();
+  /** Records of the current message that the ring has not taken yet. */
+  let rest: Uint8Array[] = [];
+  return {
+    offer(message) {
+      if (rest.length === 0) {
+        const record = encoder.encodeSharedRef(message);
+        checkLength(record.length, limits.framePayloadBytesMax);
+        rest = record.length <= limits.messageBytesMax ? [record] : [...piecesOf(record)];
+      }
+      const before = rest.length;
+      while (rest[0] !== undefined && ring.offer(rest[0])) rest.shift();
+      if (rest.length > 0 && rest.length < before) wake();
+      return rest.length === 0;
+    },
+  };
+}
+
+/**
+ * A typed receiver. Both ends run the same version, so every decoded record is an M. `wake` tells the writer of a long
+ * message that there is room for more of it.
+ */
+export function receiver<M>(ring: RingReader, wake?: () => void): Receiver<M> {
+  const decoder = valueDecoder();
+  let pieces: Uint8Array[] = [];
+  return {
+    take() {
+      const before = pieces.length;
+      for (let record = ring.take(); record !== undefined; record = ring.take()) {
+        if (record[0] !== pieceMark) return decoder.decode(record) as M;
+        pieces.push(record.subarray(2));
+        if (record[1] === 1) continue;
+        const whole = joined(pieces, Uint8Array);
+        pieces = [];
+        return decoder.decode(whole) as M;
+      }
+      if (pieces.length > before) wake?.();
+      return undefined;
+    },
+  };
+}

@@ -1,0 +1,278 @@
+// The meter of a thread in a profiled run: records the thread's activities, and reports them when the host asks at the
+// end. Only profiled threads load this file, so it adds no overhead to other runs.
+//
+//   kernels ─ kernel-meter ─┐
+//   control, lock, tasks ───┼─ time-sheet ─┐
+//   V8 ─ sampler ─ stacks ──┘              └─▶ ThreadProfile ─▶ the host (src/engine/supervisor/meters.ts)
+import { BroadcastChannel } from 'node:worker_threads';
+import { limits } from '../../../base/limits.ts';
+import type { Arena } from '../../memory/arena.ts';
+import { openCosts } from '../../memory/costs.ts';
+import { KernelMeter } from '../../memory/kernel-meter.ts';
+import type { MeterKernels } from '../../memory/kernels.ts';
+import type { Activity, Control } from '../../parameter-server/control.ts';
+import type { RunPlan } from '../plan.ts';
+import { openCounting } from './counting.ts';
+import { Naming } from './naming.ts';
+import { openSampler } from './sampler.ts';
+import { slotOf } from './slots.ts';
+import { causeNames, type Cause } from './thread-profile.ts';
+import type { Samples, ThreadName, ThreadProfile, ThreadRole } from './thread-profile.ts';
+import { tableLock, TimeSheet, unnamed, type Moment } from './time-sheet.ts';
+import { others, whomFor } from './whom.ts';
+
+/** Settings of a thread's meter. */
+export type Metering = ThreadName & {
+  /** A time for each kernel: see slots.ts. */
+  readonly slots: SharedArrayBuffer;
+  /** Start of the thread, by the machine's clock in milliseconds. */
+  readonly startedMs: number;
+  /** Channel on which the host asks for profiles. All threads that end together share it. */
+  readonly channel: string;
+  /** i32: number of threads that have opened a meter on `channel`. */
+  readonly opened: SharedArrayBuffer;
+};
+
+/** An actor's instrumented control, and its hook for the meter. */
+export type Followed = {
+  readonly control: Control;
+  /** The mailbox calls this to report which other host this host is waiting for. */
+  readonly onStanding?: (standing: {
+    readonly clocks: readonly number[];
+    readonly waitsFor: number | undefined;
+  }) => void;
+};
+
+export type ThreadMeter = {
+  /** Wraps the library's kernels to count and time them; `ownKernels` does so with the program's. */
+  readonly kernels: MeterKernels;
+  ownKernels<K extends object>(kernels: K, module: WebAssembly.Module, arena: Arena): K;
+  /** Wraps the control, to record the thread's activities and waits. */
+  follow(control: Control, plan: RunPlan, thread: number): Followed;
+  /** Runs a task that reads data, between runs, and counts its time as loading. */
+  loading<T>(task: () => Promise<T>): Promise<T>;
+  end(): ThreadProfile;
+};
+
+const causes: Readonly<Record<Activity, Cause>> = {
+  idle: 'other',
+  pushing: 'other',
+  starting: 'starting',
+  folding: 'folding',
+  scheduling: 'scheduling',
+  waitingForClocks: 'waiting',
+  waitingForWork: 'waiting',
+};
+
+/** Default cause by thread role: time is attributed to this cause when the thread reports no other activity. */
+const natures: Readonly<Record<ThreadRole, Cause>> = {
+  worker: 'other',
+  scheduler: 'other',
+  supervisor: 'other',
+  mailbox: 'mailbox',
+  loader: 'loading',
+};
+
+/** Threads that never compute for long. */
+const idling: ReadonlySet<ThreadRole> = new Set(['mailbox', 'supervisor']);
+
+/** A thread that repeats the same step reads the clock once in this many steps. */
+const stepsEach = 256;
+/** Interval at which a timer extends the lane of a thread that reports nothing. */
+const passMs = 200;
+/** A thread that gets no further request for this long is taken to have finished loading. */
+const restMs = 2;
+
+/** The machine's clock, which all its processes and V8's samples use. */
+export const machineMs = () => Number(process.hrtime.bigint()) / 1e6;
+
+/** Difference between the machine's clock and the thread's own, which is quicker to read. */
+function aheadMs(): number {
+  let best = { tookMs: Infinity, aheadMs: 0 };
+  // Keeps the quickest of several readings: a slow one may have been interrupted by another thread.
+  for (let i = 0; i < 8; i++) {
+    const [from, now, to] = [performance.now(), machineMs(), performance.now()];
+    if (to - from < best.tookMs) best = { tookMs: to - from, aheadMs: now - (from + to) / 2 };
+  }
+  return best.aheadMs;
+}
+
+/** Name of the channel that carries the replies to requests on `channel`. */
+export const answersOf = (channel: string) => `${channel} answers`;
+
+/** Opens the calling thread's meter, and sends its profile when the host asks for it. */
+export function answerMeter(metering: Metering): ThreadMeter {
+  const number = Atomics.add(new Int32Array(metering.opened), 0, 1);
+  // Loaders have no numbers of their own, and are numbered here.
+  const meter = openThreadMeter(metering.role === 'loader' ? { ...metering, number } : metering);
+  const channel = new BroadcastChannel(metering.channel);
+  channel.onmessage = () => {
+    // The channel is open only while replying. Otherwise this thread would receive the other threads' replies.
+    const answers = new BroadcastChannel(answersOf(metering.channel));
+    answers.postMessage(meter.end());
+    answers.close();
+    channel.close();
+  };
+  return meter;
+}
+
+/** Records the calling thread's timeline (its "lane"): its activities, and the stacks that V8 samples. */
+function openLane(
+  { role, number, startedMs }: Pick<Metering, 'role' | 'number' | 'startedMs'>,
+  { nowMs, meter }: { nowMs(): number; readonly meter: KernelMeter },
+) {
+  const nature = natures[role];
+  let rests = false;
+  const sheet = new TimeSheet(nature, { nowMs: startedMs, kernelMs: 0 });
+  const sampler = openSampler({
+    beganMs: startedMs,
+    everyUs: limits.profileEveryUs * (idling.has(role) ? 4 : 1),
+    worthMs: role === 'worker' && number === 0 ? 0 : limits.profileWorthMs,
+    thread: {
+      isFree: () => rests || sheet.cause === 'waiting',
+      waitedMs: () => sheet.waitedMs,
+      waits: () => sheet.takeLongWaits(),
+    },
+    hidden: (url) => url === import.meta.url,
+  });
+
+  const moment = (): Moment => ({ nowMs: nowMs(), kernelMs: meter.totalMs() });
+  const doing = () => {
+    const { cause, whom } = sheet;
+    return cause === 'waiting' ? `waiting for ${whom || others}` : causeNames[cause];
+  };
+  const enter = (cause: Cause, whom?: string) => {
+    const now = moment();
+    sampler.passed(now, doing);
+    sheet.enter(cause, now, whom);
+    for (const pause of sampler.turn(now.nowMs)) sheet.paused(pause);
+  };
+  let steps = 0;
+  /** Like `enter`, but cheaper: while the cause stays the same, it records only one step in `stepsEach`. */
+  const step = (cause: Cause) => {
+    steps += 1;
+    if (cause !== sheet.cause || steps % stepsEach === 0) enter(cause);
+  };
+  enter(nature);
+  /** Called by timers, which fire only while the thread is idle and so reports nothing itself. */
+  const rest = () => {
+    rests = true;
+    enter(sheet.cause);
+    rests = false;
+  };
+  const resting = setInterval(rest, passMs).unref();
+  return {
+    sheet,
+    moment,
+    enter,
+    step,
+    rest,
+    /** Stops sampling stacks. The time sheet keeps counting. */
+    end(): Samples {
+      clearInterval(resting);
+      enter(nature);
+      const { samples, pauses } = sampler.end(nowMs());
+      for (const pause of pauses) sheet.paused(pause);
+      return samples;
+    },
+  };
+}
+
+/** Wraps a computing thread's control so that its activities and waits are recorded in the lane. */
+function followActivities(
+  control: Control,
+  { enter, step }: ReturnType<typeof openLane>,
+  { nowMs, plan, thread }: { nowMs(): number; readonly plan: RunPlan; readonly thread: number },
+): Control {
+  const naming = new Naming();
+  const whomNow = (): string | undefined => {
+    const fromMs = nowMs();
+    if (!naming.isDue(fromMs)) return undefined;
+    const whom = whomFor(control, plan, thread);
+    naming.took(fromMs, nowMs());
+    return whom;
+  };
+  return {
+    ...control,
+    setActivity(actor, now) {
+      control.setActivity(actor, now);
+      // Waits are recorded by `waitUntil` instead, and only if its condition is not already true.
+      if (causes[now] !== 'waiting') step(causes[now]);
+    },
+    waitUntil(ready) {
+      let waits = false;
+      control.waitUntil(() => {
+        const isOver = ready();
+        if (isOver) {
+          if (waits) enter('other');
+          return true;
+        }
+        const whom = whomNow();
+        if (!waits || whom !== undefined) enter('waiting', whom ?? unnamed);
+        waits = true;
+        return false;
+      });
+    },
+  };
+}
+
+/** Opens the meter of the calling thread. */
+export function openThreadMeter(metering: Omit<Metering, 'channel' | 'opened'>): ThreadMeter {
+  const { role, number, startedMs } = metering;
+  const originMs = aheadMs();
+  const nowMs = () => performance.now() + originMs;
+  const meter = new KernelMeter(new Float64Array(metering.slots), nowMs);
+  const lane = openLane(metering, { nowMs, meter });
+  const { sheet, enter } = lane;
+
+  return {
+    kernels: (kernels, memory) =>
+      meter.watch(kernels, {
+        own: false,
+        slotOf: (name) => slotOf(name, undefined),
+        costOf: openCosts(memory),
+      }),
+    ownKernels(kernels, module, arena) {
+      return meter.watch(kernels, { own: true, slotOf, countingOf: openCounting(module, arena) });
+    },
+    follow(control, plan, thread) {
+      /** Called only when the lock is contended, so a free lock has no metering overhead. */
+      const sleep: Control['sleep'] = (cell, seen) => {
+        const fromMs = nowMs();
+        control.sleep(cell, seen);
+        sheet.waited({ fromMs, toMs: nowMs(), whom: tableLock });
+      };
+      if (role === 'mailbox') {
+        const onStanding: Followed['onStanding'] = ({ clocks, waitsFor }) =>
+          control.setAwaitedHost(waitsFor, clocks[waitsFor ?? 0] ?? 0);
+        return { control: { ...control, sleep }, onStanding };
+      }
+      return { control: { ...followActivities(control, lane, { nowMs, plan, thread }), sleep } };
+    },
+    async loading(task) {
+      enter('loading');
+      try {
+        return await task();
+      } finally {
+        enter(natures[role]);
+        // Lets the sampler start before the run. During the run, its slow start would hold up other threads.
+        setTimeout(lane.rest, restMs).unref();
+      }
+    },
+    end() {
+      const samples = lane.end();
+      const kernels = meter.rows();
+      const now = lane.moment();
+      return {
+        kind: 'profile',
+        role,
+        number,
+        beganMs: startedMs,
+        endedMs: now.nowMs,
+        ...sheet.end(now),
+        kernels,
+        samples,
+      };
+    },
+  };
+}

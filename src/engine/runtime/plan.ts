@@ -1,0 +1,487 @@
+// The plan of a run: everything a thread needs to take part, as plain data. The supervisor makes it
+// once, and actors receive it by structured clone. Large data stays in shared memory.
+import { assert } from '../../base/assert.ts';
+import { limits } from '../../base/limits.ts';
+import { SystemError, toFault, withPlace } from '../../base/errors.ts';
+import type { Dataset } from '../dataset/dataset.ts';
+import { allocateCleared, type Arena } from '../memory/arena.ts';
+import { guardedArena } from '../memory/guards.ts';
+import { planPieces, type PiecesPlan } from '../memory/pieces.ts';
+import type { Policy } from '../parameter-server/freshness.ts';
+import type { TicketRoom } from './record/tickets.ts';
+import { rangeOf, type Range } from '../../base/ranges.ts';
+import { planScratch, type ScratchPlan } from './scratch.ts';
+import { fillTables } from '../parameter-server/initial.ts';
+import { checkReplaced, isLockStep, planTables } from '../parameter-server/table.ts';
+import { clocksOf, listOf } from '../program/module.ts';
+import type { Kept } from '../program/passes.ts';
+import type { AnyProgram, BufferSpec, Setup } from '../program/program.ts';
+import { fillStates, firstStates, ownBuffer, planStates, stateBytes } from './own-state.ts';
+import type { OwnStatePlan } from './own-state.ts';
+import type { TableSpec, TablePlan } from '../parameter-server/types.ts';
+
+/** Source of a program for actors: a built-in name, or the URL of a module that exports `program`. */
+export type ProgramSource =
+  | { readonly builtIn: string }
+  | {
+      readonly url: string;
+      /** Selects the program's scorer or reader instead of the program itself. */
+      readonly part?: 'scorer' | 'reader';
+    };
+
+export type RunPlan = ScratchPlan & {
+  readonly program: ProgramSource;
+  /** URL of the user's kernel module, if the program has one. */
+  readonly userKernels: string | undefined;
+  readonly options: unknown;
+  readonly data: Dataset;
+  readonly workers: number;
+  /** The scheduler's thread number on its host. It comes after all worker threads, including idle ones. */
+  readonly scheduler: number;
+  readonly partitions: number;
+  readonly seed: number;
+  readonly policy: Policy;
+  readonly audit: boolean;
+  /** The state of an earlier run that this one resumes. */
+  readonly resume?: Kept | undefined;
+  /** Minimum time between two checkpoints; if absent, none are saved. */
+  readonly keepEveryMs?: number | undefined;
+  /** Size in bytes above which each host saves its part of the spread state to files. If absent, no host does. */
+  readonly filedFrom?: number | undefined;
+  /** A planted bug, for the tests of the auditor: reads start one clock too early. */
+  readonly canary: 'early-read' | undefined;
+  readonly tables: readonly TablePlan[];
+  /** Number of tables that `tables()` declared; later ones were created during the run. */
+  readonly planned: number;
+  /** Address of the directory of created tables: see created-tables.ts. */
+  readonly created: number;
+  /** True if all tables are bulk-synchronous. Pushes then read in place, and folds are deterministic, at a barrier. */
+  readonly lockStep: boolean;
+  readonly buffers: Readonly<Record<string, number>>;
+  readonly bufferBytes: Readonly<Record<string, number>>;
+  /** Directories of spread state. */
+  readonly pieces: Readonly<Record<string, PiecesPlan>>;
+  /** Layout of the partitions' state in its buffer; undefined if the program keeps none. */
+  readonly ownState: OwnStatePlan | undefined;
+  /** Names of the buffers that the run allocated itself. In a checked run they have guards. */
+  readonly ownBuffers: readonly string[];
+  /**
+   * Delta logs of this host's partitions. In a scheduled run, logs belong to workers instead, and the scheduler's host
+   * has the logs of all hosts' workers. See logAt.
+   */
+  readonly logs: { readonly at: number; readonly bytes: number; readonly first: number };
+  /** The program has a schedule. */
+  readonly scheduled: boolean;
+  /** For a scheduled program: number of clocks that may be scheduled ahead of the clock that is pulled next. */
+  readonly pipeline: number;
+  /** The run's other hosts; undefined when this host runs it alone. */
+  readonly cluster: ClusterPlan | undefined;
+  /** For a recorded run: memory that records the order in which threads take the table lock. */
+  readonly tickets?: TicketRoom | undefined;
+  /** For a watched run: address of the threads' gauges, see gauge.ts. */
+  readonly gauges?: number;
+};
+
+/** A host's bookkeeping for one table, in a run on several hosts. */
+export type ReplicaPlan = {
+  /**
+   * Deltas of rows that other hosts own, not yet put into a batch. With a row cache, they are indexed by slot. A
+   * lock-step run has none: it sends its logs.
+   */
+  readonly deltas: TablePlan | undefined;
+  /** One u8 a row: 1 if the row has deltas that are not in a batch yet. */
+  readonly touched: number;
+  /**
+   * Freshness of the cached rows, one i32 per row: 1 + the number of other hosts' clocks whose updates the row
+   * includes. 0 means that the row has never arrived.
+   */
+  readonly rowClocks: number;
+};
+
+/** Settings for sending deltas. */
+export type Sending = {
+  /** Bandwidth limit per link; undefined for no limit. */
+  readonly bytesPerSecond: number | undefined;
+  /** If true, idle links are used to send deltas before their clock ends. */
+  readonly early: boolean;
+  /** Order in which rows are sent early. */
+  readonly order: 'magnitude' | 'random' | 'first';
+  readonly encoding: 'full' | 'f16' | 'bf16';
+};
+
+/** Deltas are sent at full precision, as soon as a clock ends. */
+export const plainSending: Sending = {
+  bytesPerSecond: undefined,
+  early: false,
+  order: 'magnitude',
+  encoding: 'full',
+};
+
+export type ClusterPlan = {
+  readonly rank: number;
+  readonly size: number;
+  /** Number of the run in its job: the same on every host. */
+  readonly run: number;
+  /** Global number of this host's first worker. */
+  readonly firstWorker: number;
+  readonly workers: number;
+  /** Workers of each host, by rank. */
+  readonly hosts: readonly Range[];
+  readonly clocks: number;
+  readonly sending: Sending;
+  /** Indexed by table. */
+  readonly replicas: readonly ReplicaPlan[];
+};
+
+/** Each host's range of global worker numbers. */
+export function hostsOf({ workers, cluster }: Pick<RunPlan, 'workers' | 'cluster'>) {
+  return cluster?.hosts ?? [{ first: 0, last: workers }];
+}
+
+/**
+ * Address of the delta log of partition `p`. In a scheduled run, `p` is a global worker number, and each worker has a
+ * log for each clock that may be in flight.
+ */
+export function logAt({ logs, pipeline }: RunPlan, p: number, clock = 0): number {
+  const slots = pipeline + 1;
+  return logs.at + ((p - logs.first) * slots + (clock % slots)) * logs.bytes;
+}
+
+/** Converts a worker's number on this host to its global number. */
+export function runWorker({ cluster }: RunPlan, worker: number): number {
+  return (cluster?.firstWorker ?? 0) + worker;
+}
+
+/** Partitions of worker `worker` of this host. */
+export function partitionsOf(plan: RunPlan, worker: number): Range {
+  const workers = plan.cluster?.workers ?? plan.workers;
+  return rangeOf(plan.partitions, workers, runWorker(plan, worker));
+}
+
+/** Rows of a table that this host owns: all of them when it is alone. */
+export function ownRows(cluster: ClusterPlan | undefined, rows: number): Range {
+  return rangeOf(rows, cluster?.size ?? 1, cluster?.rank ?? 0);
+}
+
+/** Size of the directory of created tables: a header, and an entry per table. */
+const createdBytes = 16 + limits.tablesMax * limits.createdTableBytes;
+
+/**
+ * True if the scheduler shares the first worker's thread. Without a pipeline, the two never compute at the same time.
+ * A user's program gets a separate scheduler thread, since the program may print, and keep state in its module.
+ */
+export const schedulesItself = ({ scheduled, pipeline, program, cluster }: RunPlan): boolean =>
+  scheduled && pipeline === 0 && 'builtIn' in program && (cluster?.rank ?? 0) === 0;
+
+export const ledgerTable = '#ledger';
+
+type Planned =
+  | 'planned'
+  | 'scheduled'
+  | 'created'
+  | 'tables'
+  | 'lockStep'
+  | 'buffers'
+  | 'bufferBytes'
+  | 'ownBuffers'
+  | 'pieces'
+  | 'ownState'
+  | 'scratch'
+  | 'logs'
+  | 'pipeline'
+  | 'workers'
+  | 'scheduler'
+  | 'cluster'
+  | 'tickets'
+  | 'gauges';
+export type RunRequest = Omit<RunPlan, Planned> & {
+  /** If true, the run uses only the rows of this host, independent of the job's other hosts. */
+  readonly local?: boolean;
+  /** True if the run continues an earlier run of this job, which paused for a checkpoint. */
+  readonly goesOn?: boolean;
+  /** Maximum useful number of workers in a run on one host; default: one per thread. */
+  readonly workers?: number;
+};
+
+/** The hosts of a run, as its plan needs to know them. */
+export type ClusterPlace = Pick<ClusterPlan, 'rank' | 'size' | 'run' | 'sending'> & {
+  /** Worker threads by rank. */
+  readonly threads: readonly number[];
+};
+
+/**
+ * The ledger, a hidden table of an audited run: row w counts the clocks of worker w that were folded in. The ledger
+ * stands in for all tables that are read, so it gets the smallest of their staleness bounds.
+ */
+function ledgerSpec(workers: number, specs: readonly TableSpec[], run: Policy): TableSpec {
+  const read = specs.filter(({ access }) => access !== 'none');
+  const bounds = read.map(({ staleness = run.staleness }) => staleness);
+  const staleness = bounds.length === 0 ? run.staleness : Math.min(...bounds);
+  return { name: ledgerTable, rows: workers, columns: 1, type: 'i32', staleness };
+}
+
+function planReplica(arena: Arena, table: TablePlan, lockStep: boolean): ReplicaPlan {
+  const allocate = (bytes: number) => allocateCleared(arena, bytes);
+  const bytes = (table.cache?.slots ?? table.rows) * table.rowBytes;
+  const deltas = lockStep
+    ? undefined
+    : { ...table, reducer: undefined, cache: undefined, at: allocate(bytes) };
+  const touched = allocate(table.rows + 16);
+  const rowClocks = table.access === 'rows' ? allocate(table.rows * 4) : 0;
+  return { deltas, touched, rowClocks };
+}
+
+/** Arena for memory that a program's kernels write: with guards in a checked run. */
+export const roomy = (arena: Arena, check = false) => (check ? guardedArena(arena) : arena);
+
+/** Allocates a table that is created while `plan` runs, as number `id`. */
+export function planTable(
+  arena: Arena,
+  spec: TableSpec,
+  id: number,
+  { policy, lockStep, cluster, check }: RunPlan,
+): { readonly table: TablePlan; readonly replica: ReplicaPlan | undefined } {
+  const [first] = planTables(roomy(arena, check), [spec], policy, (rows) => ownRows(cluster, rows));
+  assert(first !== undefined, 'one table was planned');
+  const table = { ...first, id };
+  if (lockStep && table.policy.consistency !== 'bsp') {
+    const rule = `table "${spec.name}": this run is bulk-synchronous, and so is a table created in it`;
+    throw new SystemError('ERR_PROGRAM', `${rule}, got staleness ${table.policy.staleness}`);
+  }
+  return { table, replica: cluster && planReplica(arena, table, lockStep) };
+}
+
+/** Assigns each host a consecutive range of worker numbers. */
+function numberWorkers(threads: readonly number[]): readonly Range[] {
+  let first = 0;
+  return threads.map((count) => ({ first, last: (first += count) }));
+}
+
+/** Refuses sparse tables: hosts of a scheduled run share bytes by their offset in a table, and sparse rows may move. */
+function checkShareable(program: AnyProgram, tables: readonly TablePlan[]): void {
+  const sparse = tables.find(({ layout }) => layout === 'sparse');
+  if (sparse === undefined) return;
+  const rule = `a program with schedule has no sparse tables on several hosts`;
+  const found = `${program.name} has "${sparse.name}"`;
+  throw new SystemError('ERR_CONFIG', `${rule}, ${found}: make it dense, or use one host`);
+}
+
+/**
+ * Validates the pipeline depth. With a pipeline, pushes run while earlier clocks are pulled. Pushes must then read
+ * copies, and each clock needs its own log. @throws ERR_PROGRAM if `pipeline` is out of range
+ */
+function checkPipeline(program: AnyProgram, pipeline: number): number {
+  if (Number.isInteger(pipeline) && pipeline >= 0 && pipeline <= limits.pipelineMax)
+    return pipeline;
+  const rule = `pipeline is a whole number from 0 to ${limits.pipelineMax}`;
+  throw new SystemError('ERR_PROGRAM', `${program.name}: ${rule}, got ${pipeline}`);
+}
+
+/** Number of partitions. A resumed run keeps the saved number, unless the program's result does not depend on it. */
+function partitionsOfRun(
+  program: AnyProgram,
+  { resume, partitions }: RunRequest,
+  { setup, isSpread }: { readonly setup: Setup<unknown>; readonly isSpread: boolean },
+): number {
+  if (resume === undefined || resume.partitions === partitions) return partitions;
+  if (program.anyPartitions?.(setup) === true) return partitions;
+  if (!isSpread) return resume.partitions;
+  const rule = `the run that goes on had ${resume.partitions} partitions`;
+  const found = `these hosts share the rows out by ${partitions}`;
+  throw new SystemError('ERR_CONFIG', `${rule}, and ${found}: go on with as many hosts as before`);
+}
+
+/** @throws ERR_CONFIG if there are too few partitions for the workers of all hosts, or too many */
+function checkPartitions(program: AnyProgram, partitions: number, workers: number): void {
+  if (partitions < workers && program.schedule === undefined) {
+    const rule = `--partitions must be at least the number of threads, ${workers}`;
+    throw new SystemError('ERR_CONFIG', `${rule}, got ${partitions}`);
+  }
+  if (partitions > limits.partitionsMax) {
+    const rule = `--partitions must be at most ${limits.partitionsMax}`;
+    throw new SystemError('ERR_CONFIG', `${rule}, got ${partitions}`);
+  }
+}
+
+type Ask = <T>(what: string, question: () => T) => T;
+
+/** Calls a function of the program; an error says which function threw it. */
+const asking =
+  ({ name }: AnyProgram): Ask =>
+  (what, question) => {
+    try {
+      return question();
+    } catch (thrown) {
+      const { code, message } = toFault(thrown, 'ERR_PROGRAM');
+      throw new SystemError(code, withPlace(message, `${what} of program "${name}"`), {
+        cause: thrown,
+      });
+    }
+  };
+
+/** Calls the program's `deltaBytes` or `scratchBytes`, if it has one. @throws ERR_PROGRAM for NaN and sizes below 0 */
+function sizeOf(
+  program: AnyProgram,
+  what: 'deltaBytes' | 'scratchBytes',
+  { setup, ask }: { readonly setup: Setup<unknown>; readonly ask: Ask },
+): number | undefined {
+  return ask(what, () => {
+    const bytes = program[what]?.(setup);
+    if (bytes === undefined || bytes >= 0) return bytes;
+    throw new SystemError(
+      'ERR_PROGRAM',
+      `${what} must be a number of bytes, 0 or more, got ${bytes}`,
+    );
+  });
+}
+
+/** Allocates in `room` the buffers that a program names, and the buffer for the state of its partitions. */
+function planBuffers(
+  arena: Arena,
+  program: AnyProgram,
+  { setup, ask, room }: { setup: Setup<unknown>; ask: Ask; room: Arena },
+): Pick<RunPlan, 'buffers' | 'bufferBytes' | 'ownBuffers' | 'ownState'> {
+  const states = ask('own', () => firstStates(program, setup));
+  const ownState = states && planStates(states);
+  const ownSpec: BufferSpec[] = [];
+  if (ownState) ownSpec.push({ name: ownBuffer, bytes: stateBytes(ownState) });
+  const buffers: Record<string, number> = {};
+  const bufferBytes: Record<string, number> = {};
+  const ownBuffers: string[] = [];
+  for (const { name, bytes, at } of ask('buffers', () => [
+    ...listOf<BufferSpec>(program.buffers?.(setup) ?? [], 'buffers'),
+    ...ownSpec,
+  ])) {
+    if (at === undefined) ownBuffers.push(name);
+    buffers[name] = at ?? room.allocate(bytes);
+    bufferBytes[name] = bytes;
+  }
+  if (states) fillStates(arena, { ownState, buffers }, states);
+  return { buffers, bufferBytes, ownBuffers, ownState };
+}
+
+/** Allocates the directories of spread state. A piece gets memory when it is made, or arrives from another host. */
+function planSpread(arena: Arena, program: AnyProgram, setup: Setup<unknown>): RunPlan['pieces'] {
+  const counts = Object.entries(program.pieces?.(setup) ?? {});
+  return Object.fromEntries(counts.map(([name, count]) => [name, planPieces(arena, count)]));
+}
+
+/** Default size of a push's delta log, for programs without `deltaBytes`. */
+function usualDeltaBytes(tables: readonly TablePlan[], { program }: RunRequest): number {
+  // Only users' programs create tables while they run.
+  if (tables.length === 0 && 'builtIn' in program) return 0;
+  const dense = tables.filter((table) => table.layout === 'dense' && table.access !== 'owned');
+  const once = dense.reduce((sum, table) => sum + table.rows * table.rowBytes, 0);
+  return Math.min(once + 2 ** 20, 2 ** 26);
+}
+
+/** Range of the partitions, or in a scheduled run of the workers, whose delta logs this host has. */
+function loggedOf(plan: RunPlan): Range {
+  const { scheduled, workers, cluster } = plan;
+  if (!scheduled) {
+    return { first: partitionsOf(plan, 0).first, last: partitionsOf(plan, workers - 1).last };
+  }
+  if (cluster?.rank === 0) return { first: 0, last: cluster.workers };
+  return hostsOf(plan)[cluster?.rank ?? 0] ?? { first: 0, last: workers };
+}
+
+/** Allocates the delta logs of this host, of `bytes` each. */
+function planLogs(arena: Arena, plan: RunPlan, bytes: number): RunPlan['logs'] {
+  const { first, last } = loggedOf(plan);
+  const count = (last - first) * (plan.pipeline + 1);
+  const at = arena.allocate(bytes * count);
+  // Empties the logs: a resumed run sends the logs of its first clock before it has written any.
+  for (let log = 0; log < count; log++) arena.i32[(at + log * bytes) / 4] = 0;
+  return { at, bytes, first };
+}
+
+/** Allocates tables, buffers and logs in the arena and writes down where they are. */
+function layOut(
+  arena: Arena,
+  program: AnyProgram,
+  request: RunRequest,
+  threads: number,
+  place: ClusterPlace | undefined,
+): { readonly plan: RunPlan; readonly specs: readonly TableSpec[] } {
+  const { options, data, seed } = request;
+  const workers = place === undefined ? (request.workers ?? threads) : threads;
+  const total = place?.threads.reduce((sum, each) => sum + each, 0) ?? workers;
+  const hosts = numberWorkers(place?.threads ?? [workers]);
+  const asked = { options, data, workers: total, hosts, partitions: request.partitions, seed };
+  const isOnSeveral = place !== undefined;
+  const partitions = partitionsOfRun(program, request, { setup: asked, isSpread: isOnSeveral });
+  checkPartitions(program, partitions, total);
+  const setup: Setup<unknown> = { ...asked, partitions };
+  const ask = asking(program);
+  const specs = [...ask('tables', () => listOf(program.tables(setup), 'tables'))];
+  if (request.audit && program.schedule === undefined)
+    specs.push(ledgerSpec(total, specs, request.policy));
+  const isSpread = place !== undefined && program.schedule === undefined;
+  const room = roomy(arena, request.check);
+  const tables = planTables(room, specs, request.policy, (rows) =>
+    isSpread ? rangeOf(rows, place.size, place.rank) : { first: 0, last: rows },
+  );
+  if (place !== undefined && program.schedule !== undefined) checkShareable(program, tables);
+  const buffers = planBuffers(arena, program, { setup, ask, room });
+  const wanted = sizeOf(program, 'deltaBytes', { setup, ask }) ?? usualDeltaBytes(tables, request);
+  const bytes = Math.ceil(wanted / 4096) * 4096 + 4096;
+  const clocks = ask('clocks', () => clocksOf(program, setup));
+  const isScheduled = program.schedule !== undefined;
+  const pipeline = checkPipeline(program, ask('pipeline', () => program.pipeline?.(setup)) ?? 0);
+  const lockStep = isLockStep(tables) && pipeline === 0;
+  const cluster = place && {
+    rank: place.rank,
+    size: place.size,
+    run: place.run,
+    sending: place.sending,
+    firstWorker: hosts[place.rank]?.first ?? 0,
+    workers: total,
+    hosts,
+    clocks,
+    replicas: isScheduled ? [] : tables.map((table) => planReplica(arena, table, lockStep)),
+  };
+  const created = arena.allocate(createdBytes);
+  arena.clear(created, createdBytes);
+  const scratch = {
+    at: planScratch(arena, threads),
+    bytes: sizeOf(program, 'scratchBytes', { setup, ask }) ?? limits.runScratchBytes,
+  };
+  const planned = {
+    tables,
+    planned: tables.length,
+    created,
+    ...buffers,
+    pieces: ask('pieces', () => planSpread(arena, program, setup)),
+    scratch,
+  };
+  checkReplaced(tables, lockStep && !isScheduled && !request.audit);
+  const run = { workers, scheduler: threads, cluster, pipeline, scheduled: isScheduled };
+  const base = { ...request, partitions, ...run, ...planned, lockStep };
+  const plan = { ...base, logs: { at: 0, bytes, first: 0 } };
+  return { plan: { ...plan, logs: planLogs(arena, plan, bytes) }, specs };
+}
+
+/** Bytes that are cleared in one step. */
+const stepBytes = 16 * 2 ** 20;
+
+/** Plans a run, and gives its tables their initial values. Works in steps, since large tables take long. */
+export function* planRun(
+  arena: Arena,
+  program: AnyProgram,
+  request: RunRequest,
+  threads: number,
+  place?: ClusterPlace,
+): Generator<void, RunPlan> {
+  const fresh: { readonly at: number; readonly bytes: number }[] = [];
+  const clear = (at: number, bytes: number) => void fresh.push({ at, bytes });
+  const { plan, specs } = layOut({ ...arena, clear }, program, request, threads, place);
+  for (const { at, bytes } of fresh) {
+    for (let done = 0; done < bytes; done += stepBytes) {
+      arena.clear(at + done, Math.min(stepBytes, bytes - done));
+      yield;
+    }
+  }
+  const filling = fillTables(arena, specs, plan);
+  while (asking(program)('initial values', () => filling.next()).done !== true) yield;
+  return plan;
+}

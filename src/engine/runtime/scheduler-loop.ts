@@ -1,0 +1,109 @@
+// The scheduler's loop: schedule → send → collect → fold → pull, one clock after the other. On several hosts it
+// runs on rank 0 alone, and reaches all workers through the mailbox.
+//
+//   pipeline 0    schedule 0 · pull 0 · schedule 1 · pull 1 …
+//   pipeline 2    schedule 0 · schedule 1 · schedule 2 · pull 0 · schedule 3 · pull 1 …
+//
+// With a pipeline pushes run while the scheduler folds: folds then take the writer's side of the
+// lock, and pushes read copies.
+import { assert } from '../../base/assert.ts';
+import { SystemError } from '../../base/errors.ts';
+import type { Stage } from './context.ts';
+import { runLoop, type Loop, type Step } from './loop.ts';
+import { openScheduleContext } from './scheduled/context.ts';
+import { openAllWorkers, openLocalWorkers, type Heard } from './scheduled/mailboxes.ts';
+
+export type SchedulerSummary = {
+  readonly clocks: number;
+  readonly stopped: boolean;
+  /** Audited runs: number of concurrent pairs that were checked against the program's conflict rule. */
+  readonly auditedPairs: number | undefined;
+};
+
+/** After this many consecutive clocks without work, the program is taken to loop forever. */
+const idleMax = 100_000;
+
+const wait = (until: () => boolean): Step => ({ kind: 'wait', why: 'waitingForWork', until });
+
+/** Checks that `schedule` returned a list with at most one work item per worker. */
+function checkWorks(works: readonly unknown[], workers: number): void {
+  if (!Number.isInteger(works.length)) {
+    const rule = 'schedule returns a list with a work for each worker, or undefined at the end';
+    throw new SystemError('ERR_PROGRAM', `${rule}, got ${typeof works}`);
+  }
+  if (works.length > workers) {
+    const rule = `schedule gives one work a worker, at most ${workers}`;
+    throw new SystemError('ERR_PROGRAM', `${rule}, got ${works.length}`);
+  }
+}
+
+/** The scheduler's loop, as a generator (loop.ts). */
+export function schedulerLoop(stage: Stage): Loop<SchedulerSummary> {
+  const { control, thread, plan } = stage;
+  /** The clock that is being scheduled or pulled. */
+  let clock = 0;
+  let pulled = 0;
+  /** Number of work items in flight for each clock, starting at clock `pulled`. */
+  const flights: number[] = [];
+  /** Number of consecutive clocks without work. */
+  let idle = 0;
+  const program = openScheduleContext(stage, {
+    now: () => clock,
+    jumpTo(later) {
+      assert(flights.length === 0 && later >= clock, 'a run goes on between two passes');
+      clock = later;
+      pulled = later;
+    },
+  });
+  const workers = plan.cluster ? openAllWorkers(stage) : openLocalWorkers(stage);
+
+  /** Schedules and sends the next clock's work. Returns false if there is none. */
+  const schedule = (): boolean => {
+    clock = pulled + flights.length;
+    const works = program.schedule();
+    program.foldOwn();
+    if (works === undefined) return false;
+    checkWorks(works, program.workers);
+    idle = works.length === 0 ? idle + 1 : 0;
+    if (idle > idleMax) {
+      const rule = `schedule has handed out no work for ${idleMax} clocks`;
+      throw new SystemError('ERR_PROGRAM', `${rule}\nto end the run, return undefined`);
+    }
+    workers.send(works, clock, program.shared());
+    flights.push(works.length);
+    return true;
+  };
+  function* pullOldest(count: number): Generator<Step, void> {
+    let reports: readonly Heard[] | undefined;
+    yield wait(() => (reports = workers.heard(count, pulled)) !== undefined);
+    control.setActivity(thread, 'scheduling');
+    clock = pulled;
+    program.pull(reports ?? []);
+    program.foldOwn();
+    flights.shift();
+    pulled += 1;
+    control.noteClock(thread, pulled);
+  }
+  function* run(): Generator<Step, void> {
+    for (;;) {
+      control.setActivity(thread, 'scheduling');
+      const begun = schedule();
+      const [oldest] = flights;
+      if (oldest === undefined) break;
+      // `schedule` may have no work before the next pull, so the run ends only when nothing is in flight.
+      if (begun && flights.length <= plan.pipeline) continue;
+      yield* pullOldest(oldest);
+    }
+    workers.end(pulled, program.shared());
+    yield wait(() => workers.isSaid());
+  }
+  return {
+    steps: run(),
+    summary: (stopped) => ({ clocks: pulled, stopped, auditedPairs: program.auditedPairs() }),
+  };
+}
+
+/** Runs a scheduled program to its end, or until it is stopped. Blocks its thread. */
+export function runScheduler(stage: Stage): SchedulerSummary {
+  return runLoop(stage, schedulerLoop(stage));
+}

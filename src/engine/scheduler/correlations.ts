@@ -1,0 +1,230 @@
+// Cache of pairwise correlations for the dependency filter. Nearly all are weak and take one bit each; only strong ones
+// are stored as numbers.
+//
+//   slot   0   1   2  …            known   a bit for each pair of slots
+//   of     x7  x0  x31 …           strong  by slot: the slots it is strongly correlated with
+//
+// Variables share a fixed number of slots, so memory does not depend on the number of variables. A new variable evicts
+// the least recently used one, along with its correlations.
+//
+// Only new variables cost time: moments are needed between the new variables of a list and all of its variables. If two
+// cached variables have no cached correlation, one of them counts as new.
+//
+//            new      known
+//   new    │ moments  moments │
+//   known  │    ·     known   │
+import { assert } from '../../base/assert.ts';
+import { SystemError } from '../../base/errors.ts';
+
+export type Correlations = {
+  /** Correlation below which a pair may be updated at the same time. */
+  readonly threshold: number;
+  /**
+   * Caches correlations from the Gram matrix of the variables in `list`: gram[i·n + j] = Σ x_i x_j. Only the first
+   * `newOf(list)` rows are needed. Centred columns give Pearson's correlation, others the cosine. A column of zeros is
+   * correlated with no other.
+   */
+  note(list: Int32Array, gram: ArrayLike<number>): void;
+  /** Correlation of a pair: 0 if weaker than the threshold, undefined if unknown. */
+  between(j: number, k: number): number | undefined;
+  /**
+   * Checks the last `count` variables of `list` against all others in it. Returns the variables of the pairs whose
+   * correlation is unknown, new variables first. Marks all of `list` as recently used, which delays their eviction.
+   */
+  unknown(list: readonly number[], count: number): Int32Array;
+  /** Number of new variables at the start of `list`. Every unknown pair contains one of them. */
+  newOf(list: Int32Array): number;
+  /** Forgets all correlations. Needed when the weights behind the moments change. */
+  clear(): void;
+  readonly slots: number;
+  /** Number of known pairs that are strongly correlated. */
+  readonly strong: number;
+};
+
+/** With this many slots, the `known` bitmap takes 2 MiB. */
+const slotsDefault = 4096;
+
+/** Maps variables to slots. When all slots are taken, the least recently used one is evicted. */
+function createDirectory(slots: number, forget: (slot: number) => void) {
+  const slotOf = new Map<number, number>();
+  const variables = new Int32Array(slots);
+  // A circular linked list of slots, least recently used first; the last cell is its head. (A Map is ordered too, but
+  // finding its first entry scans past all deleted ones.)
+  const [before, after] = [new Int32Array(slots + 1), new Int32Array(slots + 1)];
+  const join = (a: number, b: number) => {
+    after[a] = b;
+    before[b] = a;
+  };
+  const clear = () => {
+    slotOf.clear();
+    join(slots, slots);
+  };
+  clear();
+  const toEnd = (slot: number) => {
+    join(before[slots]!, slot);
+    join(slot, slots);
+  };
+  const use = (variable: number): number | undefined => {
+    const slot = slotOf.get(variable);
+    if (slot === undefined) return undefined;
+    join(before[slot]!, after[slot]!);
+    toEnd(slot);
+    return slot;
+  };
+  return {
+    clear,
+    get: (variable: number) => slotOf.get(variable),
+    /** The slot of a variable, if it has one; marks it as used last. */
+    use,
+    claim(variable: number): number {
+      const own = use(variable);
+      if (own !== undefined) return own;
+      let slot = slotOf.size;
+      if (slot === slots) {
+        slot = after[slots]!;
+        slotOf.delete(variables[slot]!);
+        forget(slot);
+        join(before[slot]!, after[slot]!);
+      }
+      slotOf.set(variable, slot);
+      variables[slot] = variable;
+      toEnd(slot);
+      return slot;
+    },
+  };
+}
+
+/** Pairs of slots: which are known, and the correlations of the strong ones. */
+function createPairs(slots: number, threshold: number) {
+  const words = Math.ceil(slots / 32);
+  const known = new Uint32Array(slots * words);
+  const strong = Array.from({ length: slots }, () => new Map<number, number>());
+  let count = 0;
+
+  const bit = (a: number, b: number) =>
+    ((known[a * words + (b >>> 5)] ?? 0) & (1 << (b & 31))) !== 0;
+  return {
+    // Evicting a variable clears only its own row, so a pair is known only if both rows have the bit.
+    isKnown: (a: number, b: number) => bit(a, b) && bit(b, a),
+    /** Correlation of a known pair. */
+    correlation: (a: number, b: number) => strong[a]!.get(b) ?? 0,
+    strong: () => count,
+    forget(slot: number): void {
+      known.fill(0, slot * words, (slot + 1) * words);
+      for (const other of strong[slot]!.keys()) strong[other]!.delete(slot);
+      count -= strong[slot]!.size;
+      strong[slot]!.clear();
+    },
+    enter(a: number, b: number, correlation: number): void {
+      known[a * words + (b >>> 5)]! |= 1 << (b & 31);
+      known[b * words + (a >>> 5)]! |= 1 << (a & 31);
+      const isStrong = Math.abs(correlation) >= threshold;
+      // Nearly all pairs are weak, and end here.
+      if (!isStrong && strong[a]!.size === 0) return;
+      if (isStrong !== strong[a]!.has(b)) count += isStrong ? 1 : -1;
+      if (isStrong) {
+        strong[a]!.set(b, correlation);
+        strong[b]!.set(a, correlation);
+      } else {
+        strong[a]!.delete(b);
+        strong[b]!.delete(a);
+      }
+    },
+    clear(): void {
+      known.fill(0);
+      for (const partners of strong) partners.clear();
+      count = 0;
+    },
+  };
+}
+
+/**
+ * `places` holds each variable's slot, or −1 if it has no slot. Checks the last `count` variables against all others,
+ * and returns the indices of the variables in pairs with an unknown correlation, new variables first.
+ */
+function unmet(
+  places: readonly number[],
+  count: number,
+  isKnown: (a: number, b: number) => boolean,
+): readonly number[] {
+  const isNew = places.map((slot) => slot < 0);
+  const missing = new Uint8Array(places.length);
+  for (let i = places.length - count; i < places.length; i++) {
+    const slot = places[i]!;
+    for (let k = 0; k < i; k++) {
+      const other = places[k]!;
+      if (slot >= 0 && other >= 0 && isKnown(slot, other)) continue;
+      missing[i] = missing[k] = 1;
+      if (!isNew[k]) isNew[i] = true;
+    }
+  }
+  const all = [...places.keys()].filter((i) => missing[i] === 1);
+  return [...all.filter((i) => isNew[i]), ...all.filter((i) => !isNew[i])];
+}
+
+export function createCorrelations(options: {
+  readonly threshold: number;
+  readonly slots?: number;
+}): Correlations {
+  const { threshold, slots = slotsDefault } = options;
+  assert(threshold > 0 && slots > 1, 'a threshold above 0, and room for pairs');
+  const pairs = createPairs(slots, threshold);
+  /** √(Σ x²), by slot. */
+  const norms = new Float64Array(slots);
+  const directory = createDirectory(slots, pairs.forget);
+  const { isKnown } = pairs;
+
+  return {
+    threshold,
+    slots,
+    get strong() {
+      return pairs.strong();
+    },
+    note(list, gram) {
+      const n = list.length;
+      if (n === 0) return;
+      if (n > slots) {
+        const rule = `correlations: at most ${slots} variables at a time, got ${n}`;
+        throw new SystemError('ERR_LIMIT', `${rule}: create them with more slots`);
+      }
+      const rows = gram.length / n;
+      // Variables that have a slot keep it.
+      const old = Array.from(list, (variable) => directory.use(variable));
+      const slotted = old.every((slot, i) => slot !== undefined || i < rows);
+      assert(slotted, 'a variable without a slot has a row of moments');
+      const places = Array.from(list, directory.claim);
+      for (let i = 0; i < rows; i++) norms[places[i]!] = Math.sqrt(gram[i * n + i]!);
+      for (let i = 0; i < rows; i++) {
+        for (let j = i + 1; j < n; j++) {
+          const scale = norms[places[i]!]! * norms[places[j]!]!;
+          pairs.enter(places[i]!, places[j]!, scale > 0 ? gram[i * n + j]! / scale : 0);
+        }
+      }
+    },
+    between(j, k) {
+      const a = directory.get(j);
+      const b = directory.get(k);
+      if (a === undefined || b === undefined || !isKnown(a, b)) return undefined;
+      return pairs.correlation(a, b);
+    },
+    unknown(list, count) {
+      const places = list.map((variable) => directory.use(variable) ?? -1);
+      return Int32Array.from(unmet(places, count, isKnown), (i) => list[i]!);
+    },
+    newOf(list) {
+      const places = Array.from(list, (variable) => directory.get(variable) ?? -1);
+      for (let i = places.length - 1; i >= 0; i--) {
+        const slot = places[i]!;
+        if (slot < 0) return i + 1;
+        for (let k = i + 1; k < places.length; k++) {
+          if (!isKnown(slot, places[k]!)) return i + 1;
+        }
+      }
+      return 0;
+    },
+    clear() {
+      pairs.clear();
+      directory.clear();
+    },
+  };
+}

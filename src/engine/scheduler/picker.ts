@@ -1,0 +1,128 @@
+// Pickers propose the variables to update next. They are the half of a schedule that knows all variables; the
+// dispatcher (dispatch.ts) sees only the few that are proposed.
+//
+//   picker ── take ──▶ candidates, best first ──▶ filter ──▶ phase ──▶ workers
+//      ▲  ◀── back ── candidates that the phase left out                 │
+//      └───── learn ── how much each variable changed ◀──────────────────┘
+//
+// Each picker covers one range of variables, so that several pickers can share a very wide model.
+import type { Prng } from '../../base/prng.ts';
+import type { Range } from '../../base/ranges.ts';
+
+export type Picker = {
+  /** Up to `count` distinct variables that are not in flight, best first. */
+  take(prng: Prng, count: number, inFlight: ReadonlySet<number>): Int32Array;
+  /** Takes back variables that were not updated: they will be proposed again. */
+  back(variables: Iterable<number>): void;
+  /** Learns how much the variables of a phase have changed. */
+  learn(variables: Int32Array, changes: Float64Array): void;
+  /** Sets priorities of all variables of the range, for programs that compute better ones. */
+  setPriorities(values: Float64Array): void;
+  /** The priority that a variable was picked by; 0 if the picker has no priorities. */
+  priority(variable: number): number;
+};
+
+const noPriority = { learn: () => undefined, setPriorities: () => undefined, priority: () => 0 };
+
+/**
+ * Picks the next `count` variables in cyclic order, starting with any that were given back. With `bounds`, picks the
+ * next static block instead, whatever `count` is; variables that were given back come first, as a block of their own.
+ * `passes`: number of rounds.
+ */
+export function createOrderPicker(
+  range: Range,
+  { bounds, passes = Infinity }: { bounds?: Int32Array; passes?: number } = {},
+): Picker & { readonly exhausted: boolean } {
+  const size = range.last - range.first;
+  const returned: number[] = [];
+  let cursor = 0;
+  let block = 0;
+  let left = size === 0 ? 0 : passes;
+  const next = () => {
+    const variable = range.first + cursor;
+    cursor += 1;
+    if (cursor === size) {
+      cursor = 0;
+      left -= 1;
+    }
+    return variable;
+  };
+  const nextBlock = (cuts: Int32Array) => {
+    const length = (cuts[block + 1] ?? size) - (cuts[block] ?? 0);
+    block = (block + 1) % (cuts.length - 1);
+    return length;
+  };
+  return {
+    ...noPriority,
+    get exhausted() {
+      return left === 0 && returned.length === 0;
+    },
+    take(_, count, inFlight) {
+      const taken = new Set<number>();
+      // Skips a variable in flight: it is already being updated, so it can wait for the next round.
+      const add = (variable: number) => {
+        if (!inFlight.has(variable)) taken.add(variable);
+      };
+      const most = bounds === undefined ? Math.min(count, size) : size;
+      returned.splice(0, most).forEach(add);
+      let fresh = most - taken.size;
+      if (bounds !== undefined) fresh = taken.size > 0 ? 0 : nextBlock(bounds);
+      for (let i = 0; i < fresh && left > 0; i++) add(next());
+      return Int32Array.from(taken);
+    },
+    back(variables) {
+      returned.unshift(...variables);
+    },
+  };
+}
+
+/** Uniform sampling: every set of `count` variables has the same probability. */
+export function createRandomPicker(range: Range): Picker {
+  const size = range.last - range.first;
+  return {
+    ...noPriority,
+    back: () => undefined,
+    take(prng, count, inFlight) {
+      let busy = 0;
+      for (const variable of inFlight) {
+        if (range.first <= variable && variable < range.last) busy += 1;
+      }
+      const taken = new Set<number>();
+      const most = Math.min(count, size - busy);
+      while (taken.size < most) {
+        const variable = range.first + prng.below(size);
+        if (!inFlight.has(variable)) taken.add(variable);
+      }
+      return Int32Array.from(taken);
+    },
+  };
+}
+
+/**
+ * Cuts the ordered variables into blocks of about equal cost. A block has about `want` variables, and at most twice
+ * that. It exceeds its share of the cost by at most its last variable. Returns the start index of each block, followed
+ * by the end index.
+ */
+export function balancedBounds(
+  range: Range,
+  want: number,
+  cost: (variable: number) => number,
+): Int32Array {
+  const size = range.last - range.first;
+  let total = 0;
+  for (let i = 0; i < size; i++) total += cost(range.first + i);
+  const share = total / Math.ceil(size / want);
+  const bounds = [0];
+  let first = 0;
+  let spent = 0;
+  for (let i = 0; i < size; i++) {
+    const full = total > 0 ? spent >= share : i - first >= want;
+    if (i > first && (full || i - first >= 2 * want)) {
+      bounds.push(i);
+      first = i;
+      spent = 0;
+    }
+    spent += cost(range.first + i);
+  }
+  return Int32Array.from([...bounds, size]);
+}

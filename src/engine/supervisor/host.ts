@@ -1,0 +1,375 @@
+// The supervisor of a host process: owns the shared memory and the threads of the actors, and plans and starts runs. It
+// runs on the main thread, and never computes or blocks. supervise.ts watches a run; membership.ts talks to other hosts.
+import { assert } from '../../base/assert.ts';
+import { bareThread } from '../../base/bare-threads.ts';
+import { fromFault, toFault, type Fault } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
+import type { EarlyEnd } from '../../base/signals.ts';
+import { soloWorld, type World } from '../../base/world.ts';
+import type { JoinOptions, JoinWatch } from '../mailbox/actor.ts';
+import { createMemory, openArena, type Arena } from '../memory/arena.ts';
+import { compileKernels, instantiate, type KernelVariant } from '../memory/kernels.ts';
+import { planLayout } from '../memory/layout.ts';
+import { resetRings } from '../memory/ring.ts';
+import type { Kernels } from '../memory/signatures.ts';
+import type { HostStatus } from '../program/events.ts';
+import type { AnyProgram } from '../program/program.ts';
+import type { Actor, WorkerActor } from '../runtime/actor.ts';
+import { adoptTables } from '../runtime/created-tables.ts';
+import type { WorkerSummary } from '../runtime/data-parallel.ts';
+import {
+  planRun,
+  schedulesItself,
+  type RunPlan,
+  type RunRequest,
+  type Sending,
+} from '../runtime/plan.ts';
+import { withTickets, type RunRecord } from '../runtime/record/run-record.ts';
+import type { SchedulerSummary } from '../runtime/scheduler-loop.ts';
+import { openControl, type Control } from '../parameter-server/control.ts';
+import type { LinkStatistics } from '../transport/network.ts';
+import { ActorHandle } from './actor-handle.ts';
+import { Ending } from './ending.ts';
+import { openErrands, type Errands } from './errands.ts';
+import { Membership } from './membership.ts';
+import type { Meters } from './meters.ts';
+import { Reporter } from './reporter.ts';
+import { recordOf, resultOf, type RunResult, type Summary } from './run-result.ts';
+import { supervise, type Handle, type RunHooks } from './supervise.ts';
+import { takeThread, type Role } from './thread.ts';
+import { startable } from './thread-fault.ts';
+import { unhurried } from '../../base/unhurried.ts';
+import { loadUserKernels } from './user-kernels.ts';
+
+export type { Event } from '../runtime/messages.ts';
+export type { Policy } from '../parameter-server/freshness.ts';
+export type { CreateTaskRunner } from './errands.ts';
+export type { RunResult } from './run-result.ts';
+export type { RunHooks } from './supervise.ts';
+
+export type HostOptions = {
+  readonly threads: number;
+  readonly loaders: number;
+  readonly variant: KernelVariant;
+  readonly pushTimeoutMs?: number;
+  /** Records the events that decide the results of runs: see `records`. */
+  readonly recording?: boolean;
+  /** If true, checks that kernels stay within their memory bounds. */
+  readonly check?: boolean;
+  /** True if all programs of the host are built in: its threads then start without the module loaders of this process. */
+  readonly builtInOnly?: boolean;
+  /** Present if the job is profiled. */
+  readonly meters?: Meters;
+  /** Bytes of the host's memory that stay unused: see planLayout. */
+  readonly unusedBytes?: number;
+};
+
+/**
+ * A host as jobs and models use it: memory, kernels, and runs of programs. `Host` has threads; the hosts of a
+ * simulation or a replay (src/engine/simulator) have none.
+ */
+export type JobHost = Pick<
+  Host,
+  | 'arena'
+  | 'kernels'
+  | 'module'
+  | 'threads'
+  | 'loaders'
+  | 'world'
+  | 'wake'
+  | 'run'
+  | 'linkStatistics'
+  | 'close'
+> & {
+  readonly meters?: Meters | undefined;
+  /** Undefined if the host has no workers for errands. */
+  errands(): Errands | undefined;
+} & Partial<
+    Pick<Host, 'endEarly' | 'arrived' | 'keepState' | 'endedBy' | 'report' | 'files' | 'workAlone'>
+  >;
+
+export class Host {
+  readonly arena: Arena;
+  readonly kernels: Kernels;
+  readonly module: WebAssembly.Module;
+  readonly variant: KernelVariant;
+  /** This host can write and read state files while a run waits. */
+  readonly files = true;
+  readonly threads: number;
+  /** Number of threads that may read files into the host's memory at once. */
+  readonly loaders: number;
+  readonly meters: Meters | undefined;
+  readonly #control: Control;
+  readonly #options: HostOptions;
+  readonly #records: RunRecord[] = [];
+  #workers: ActorHandle<WorkerSummary, WorkerActor>[] = [];
+  #errands: Errands | undefined;
+  #scheduler: ActorHandle<SchedulerSummary> | undefined;
+  /** Present once the host has begun to join others. */
+  #membership: Membership | undefined;
+  /** True during `workAlone`, when runs use only this host. */
+  #isAlone = false;
+  #world: World;
+  #running = false;
+  #broken = false;
+  /** Why this host's run failed. It is reported to the other hosts. */
+  #fault: Fault | undefined;
+  readonly #ending: Ending;
+  /** Present if the host is watched. */
+  #reporter: Reporter | undefined;
+  /** Kernels of the last program. */
+  #userModule: WebAssembly.Module | undefined;
+
+  constructor(options: HostOptions) {
+    const { threads, loaders, variant } = options;
+    assert(threads >= 1 && threads <= limits.workersMax, 'the number of threads was checked');
+    const layout = planLayout(threads + 2, limits.memoryBytes, options.unusedBytes);
+    const memory = createMemory(layout.bytes);
+    this.arena = openArena(memory, layout, true);
+    this.variant = variant;
+    this.threads = threads;
+    this.loaders = loaders;
+    this.#world = soloWorld(threads);
+    this.module = compileKernels(variant);
+    this.meters = options.meters;
+    this.kernels = instantiate(this.module, memory, this.meters?.own.kernels);
+    this.#control = openControl(this.arena, threads);
+    this.#ending = new Ending(this.#control);
+    this.#options = options;
+  }
+
+  /** Spawns the workers early, so that their start overlaps with slow work such as reading. */
+  wake(): void {
+    this.errands();
+  }
+
+  /** Tasks that the workers carry out while there is no run, such as reading. */
+  errands(): Errands {
+    const { threads: length } = this;
+    if (this.#workers.length === 0) {
+      this.#workers = Array.from({ length }, (_, index) => this.#spawn('worker', index));
+    }
+    this.#errands ??= openErrands(this.#workers.slice(0, limits.loadersMax));
+    return this.#errands;
+  }
+
+  /** The hosts of the job; this one alone until it joins others. */
+  get world(): World {
+    return this.#world;
+  }
+
+  /**
+   * Joins the other hosts of a job: from then on, they take part in every run together.
+   * @throws ERR_PEER_LOST naming the ranks that did not join; ERR_CONFIG when this host is refused
+   */
+  async join(mesh: JoinOptions, sending: Sending, watch: JoinWatch): Promise<World> {
+    this.#membership = new Membership(this.#spawn('mailbox', this.threads + 1), sending);
+    this.#world = await this.#membership.join(mesh, watch);
+    this.meters?.met();
+    return this.#world;
+  }
+
+  /** Calls `body`. Runs that it starts use only this host. */
+  workAlone<T>(body: () => Promise<T>): Promise<T> {
+    this.#isAlone = true;
+    return body().finally(() => (this.#isAlone = false));
+  }
+
+  /**
+   * Calls `tell` with the host's status periodically, until the returned function is called. That function sends a
+   * final status if the job succeeded. `beganMs`: start time of the job.
+   */
+  report(beganMs: number, tell: (status: HostStatus) => void): (isWell: boolean) => Promise<void> {
+    const reporter = new Reporter({
+      arena: this.arena,
+      control: this.#control,
+      threads: this.threads,
+      beganMs,
+      tell,
+      rank: () => this.#world.rank,
+      kernelTimes: () => this.meters?.kernelTimes(this.#userModule),
+      askMailbox: async () => this.#membership?.report(),
+    });
+    this.#reporter = reporter;
+    return async (isWell) => {
+      this.#reporter = undefined;
+      if (isWell) await reporter.finish();
+    };
+  }
+
+  /** Records of this host's runs so far, if `recording` is set. */
+  get records(): readonly RunRecord[] {
+    return this.#records;
+  }
+
+  /** Traffic of the links so far. */
+  async linkStatistics(): Promise<readonly LinkStatistics[]> {
+    return (await this.#membership?.linkStatistics()) ?? [];
+  }
+
+  #spawn<S, A extends Actor<S> = Actor<S>>(role: Role, thread: number): ActorHandle<S, A> {
+    const { arena, module, meters } = this;
+    const name = role === 'worker' ? `worker ${thread}` : `the ${role}`;
+    const number = role === 'worker' ? thread : 0;
+    const boot = {
+      name,
+      memory: arena.memory,
+      layout: arena.layout,
+      module,
+      thread,
+      ...(meters && { metering: meters.metering({ role, number }) }),
+    };
+    const options = this.#options.builtInOnly === true ? bareThread() : {};
+    const worker = startable(name, () => takeThread(role, options));
+    return new ActorHandle<S, A>(worker, boot, () => this.#control.clock(thread));
+  }
+
+  /**
+   * Runs `program` over data that lies in this host's memory, to its end.
+   * @throws the error of the first actor that failed; ERR_ABORTED when `signal` fired;
+   *   ERR_TIMEOUT when a push did not return within the push timeout.
+   */
+  async run(program: AnyProgram, request: RunRequest, hooks: RunHooks = {}): Promise<RunResult> {
+    assert(!this.#broken, 'a host whose run failed is closed, not used again');
+    const others = request.local === true || this.#isAlone ? undefined : this.#membership;
+    this.#running = true;
+    const planned = await this.#plan(program, request, { others, signal: hooks.signal });
+    this.#control.reset();
+    const plan = this.#reporter?.begin(planned, program.name, request.local === true) ?? planned;
+    resetRings(this.arena);
+    const handles = this.#actorsFor(plan, others);
+    this.#ending.begin(program, request);
+    const summaries = await this.#supervise(plan, { handles, others, hooks }).finally(() => {
+      this.#running = false;
+      this.#ending.end(!this.#broken);
+    });
+    adoptTables({ arena: this.arena, plan }, Infinity);
+    if (this.#options.recording === true) {
+      this.#records.push(recordOf(this.arena, plan, summaries));
+    }
+    const result = resultOf(plan, summaries);
+    this.#reporter?.end(result.tableBytes);
+    return result;
+  }
+
+  /** `others`: present for a run of all hosts. */
+  async #plan(
+    program: AnyProgram,
+    request: RunRequest,
+    { others, signal }: { others: Membership | undefined; signal: AbortSignal | undefined },
+  ): Promise<RunPlan> {
+    const { check, recording } = this.#options;
+    const place = others?.nextRun(this.#world);
+    try {
+      const wanted = check === true ? { ...request, check } : request;
+      const steps = planRun(this.arena, program, wanted, this.threads, place);
+      const plan = await unhurried(steps, signal);
+      return recording === true ? withTickets(this.arena, program, plan) : plan;
+    } catch (error) {
+      this.#running = false;
+      this.#tell(others, toFault(error));
+      throw error;
+    }
+  }
+
+  /** The actors that carry out a plan; spawns them if needed. */
+  #actorsFor(plan: RunPlan, others: Membership | undefined): readonly Handle[] {
+    this.errands();
+    const handles: Handle[] = this.#workers.slice(0, plan.workers);
+    // With several hosts, rank 0 schedules.
+    const schedules = plan.scheduled && (others === undefined || this.#world.rank === 0);
+    if (schedules && !schedulesItself(plan)) {
+      this.#scheduler ??= this.#spawn('scheduler', this.threads);
+      handles.push(this.#scheduler);
+    }
+    return others === undefined ? handles : [...handles, others.mailbox];
+  }
+
+  /** @throws the first fault of the run; the host is then broken */
+  async #supervise(
+    plan: RunPlan,
+    run: { handles: readonly Handle[]; others: Membership | undefined; hooks: RunHooks },
+  ): Promise<readonly Summary[]> {
+    const { handles, others, hooks } = run;
+    const keepsCode = this.meters !== undefined;
+    this.#userModule = await loadUserKernels(plan.userKernels, { debug: plan.check, keepsCode });
+    const { summaries, fault } = await supervise({
+      arena: this.arena,
+      control: this.#control,
+      plan,
+      userModule: this.#userModule,
+      handles,
+      mailbox: others?.mailbox,
+      pushTimeoutMs: this.#options.pushTimeoutMs ?? limits.pushTimeoutMs,
+      hooks,
+      tellOthers: (found) => this.#tell(others, found),
+      onTick: (nowMs) => this.#reporter?.tick(nowMs),
+    });
+    if (fault === undefined) return summaries;
+    this.#broken = true;
+    this.#fault ??= fault;
+    throw fromFault(fault);
+  }
+
+  /** Reports this host's fault to the other hosts of the run, if there are any. */
+  #tell(others: Membership | undefined, fault: Fault): void {
+    if (others === undefined) return;
+    this.#fault ??= fault;
+    others.tell(fault);
+  }
+
+  /**
+   * Asks the run to end with a result after its current pass. On several hosts, call it on rank 0.
+   * @returns the reason why there will be no result; undefined if there will be one
+   */
+  endEarly(by: EarlyEnd): string | undefined {
+    return this.#ending.ask(by);
+  }
+
+  /** Notes that the job has its model: a request to end early does not apply to later runs. */
+  arrived(): void {
+    this.#ending.arrived();
+  }
+
+  /** Asks for a snapshot after the current pass, if the run saves its state. */
+  keepState(): void {
+    this.#control.askState();
+  }
+
+  /** The source of the request that ended a run early, if there was one. */
+  get endedBy(): EarlyEnd | undefined {
+    return this.#ending.by;
+  }
+
+  get #handles(): readonly Handle[] {
+    const others = [this.#scheduler, this.#membership?.mailbox];
+    return [...this.#workers, ...others.filter((handle) => handle !== undefined)];
+  }
+
+  /** Frees all memory for the next job. Threads are kept but unref'd. Returns false if the host cannot be reused. */
+  rest(): boolean {
+    if (this.#broken || this.#running || this.#membership !== undefined) return false;
+    // A failed load leaves parsers behind that are still writing.
+    if ((this.#errands?.pending() ?? 0) > 0) return false;
+    this.arena.release(this.arena.layout.arenaAt);
+    for (const handle of this.#handles) handle.hold(false);
+    return true;
+  }
+
+  /** Undoes `rest`: the threads keep the process alive again. */
+  resume(): void {
+    for (const handle of this.#handles) handle.hold(true);
+  }
+
+  /** Ends all threads, exactly once. With `fault`, the other hosts report this host as lost and give that reason. */
+  async close(fault?: Fault): Promise<void> {
+    if (this.#running) {
+      const message = 'the host was closed in the middle of a run';
+      this.#tell(this.#membership, fault ?? { code: 'ERR_ABORTED', message });
+    }
+    await this.#membership?.leave(fault ?? this.#fault);
+    this.#broken = true;
+    this.#control.stop('asked');
+    await Promise.all(this.#handles.map((handle) => handle.terminate()));
+  }
+}

@@ -1,0 +1,76 @@
+// A host as a member of a job of several hosts: the supervisor's calls to its mailbox thread, from joining to leaving.
+import { proxy, transfer } from 'comlink';
+import { fromFault, type Fault } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
+import type { World } from '../../base/world.ts';
+import type { JoinOptions, JoinWatch, MailboxActor } from '../mailbox/actor.ts';
+import type { MailboxSummary } from '../mailbox/run.ts';
+import type { Outcome } from '../runtime/actor.ts';
+import type { ClusterPlace, Sending } from '../runtime/plan.ts';
+import type { LinkStatistics } from '../transport/network.ts';
+import type { ActorHandle } from './actor-handle.ts';
+
+type MailboxHandle = ActorHandle<MailboxSummary, MailboxActor>;
+
+export class Membership {
+  readonly mailbox: MailboxHandle;
+  readonly #sending: Sending;
+  /** Number of the last run of all hosts. */
+  #run = 0;
+
+  constructor(mailbox: MailboxHandle, sending: Sending) {
+    this.mailbox = mailbox;
+    this.#sending = sending;
+  }
+
+  /** @throws the mailbox's fault */
+  async #ask<T>(call: (actor: MailboxActor) => Promise<Outcome<T>>): Promise<T> {
+    const outcome = await this.mailbox.call(call);
+    if (outcome.ok) return outcome.value;
+    throw fromFault(outcome.fault);
+  }
+
+  /** @throws ERR_PEER_LOST naming the ranks that did not join; ERR_CONFIG when this host is refused */
+  async join(mesh: JoinOptions, watch: JoinWatch): Promise<World> {
+    const { threads } = await this.#ask((actor) => actor.join(mesh, proxy(watch)));
+    return {
+      rank: mesh.rank,
+      size: mesh.size,
+      threads,
+      // Buffers are transferred, not shared: V8 frees shared ones so late that gigabytes pile up while a model is saved.
+      allGather: (name, bytes, receivers) =>
+        this.#ask((actor) => actor.gather(name, transfer(bytes, [bytes.buffer]), receivers)),
+      readRemote: (path, from, bytes) => this.#ask((actor) => actor.read(path, from, bytes)),
+    };
+  }
+
+  /** Numbers the next run of all hosts, and returns this host's place in it. */
+  nextRun({ rank, size, threads }: World): ClusterPlace {
+    this.#run += 1;
+    return { rank, size, threads, run: this.#run, sending: this.#sending };
+  }
+
+  /** Tells the other hosts why the current run fails here, so that none waits for this host. */
+  tell(fault: Fault): void {
+    void this.mailbox.call((actor) => actor.fail(fault, this.#run));
+  }
+
+  /** Traffic of a watched run; undefined if the mailbox has failed. */
+  report() {
+    return this.#ask((actor) => actor.report()).catch(() => undefined);
+  }
+
+  /** Traffic of the links so far; empty if the mailbox has failed. */
+  linkStatistics(): Promise<readonly LinkStatistics[]> {
+    return this.#ask((actor) => actor.statistics()).catch(() => []);
+  }
+
+  /** Leaves the other hosts, which receive all packets sent so far. With `fault`, they report this host as lost. */
+  async leave(fault: Fault | undefined): Promise<void> {
+    // A failed host must not wait for others that may be gone.
+    const mostMs = fault === undefined ? limits.leaveMs : limits.leaveFailedMs;
+    const late = setTimeout(() => void this.mailbox.terminate(), mostMs);
+    await this.mailbox.call((actor) => actor.leave(fault));
+    clearTimeout(late);
+  }
+}

@@ -1,0 +1,181 @@
+// Watches the actors of one run, and turns every way in which an actor can end into summaries or one fault. Its only
+// loop is a timer that polls shared memory.
+//
+//   host ── run(plan) ──▶ every actor (comlink)         one answer each, or the thread's end
+//   host ◀── events ring ── actor                       progress and log lines, every tickMs
+//   host ── stop word ──▶ every actor                   seen within limits.gateWaitMs, else terminate
+import { assert } from '../../base/assert.ts';
+import { toFault, type Fault } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
+import type { Arena } from '../memory/arena.ts';
+import { ringAt } from '../memory/layout.ts';
+import { openRingReader, ringRefusals } from '../memory/ring.ts';
+import type { Filing, Kept } from '../program/passes.ts';
+import { receiver, type Event } from '../runtime/messages.ts';
+import { schedulesItself, type ProgramSource, type RunPlan } from '../runtime/plan.ts';
+import { placeIn } from '../runtime/program-fault.ts';
+import type { Control } from '../parameter-server/control.ts';
+import type { ActorHandle } from './actor-handle.ts';
+import type { Summary } from './run-result.ts';
+import { Watchdog } from './watchdog.ts';
+
+/** Called on the main thread with reports of actors. `thread` is the worker's number. */
+export type RunHooks = {
+  onEvent?(event: Event, thread: number): void;
+  readonly signal?: AbortSignal;
+  /** Receives snapshots of the run's state, as often as the request asks for them. */
+  onKept?(kept: Kept): void;
+  /** Writes or reads parts of a state; the run waits for it. */
+  onFiling?(filing: Filing): Promise<void>;
+  /**
+   * Computes the program's objective from the table values at the addresses in `tables`; dense tables are in the order
+   * of the plan. All hosts compute it together; simulations call it after the run.
+   */
+  objective?(tables: RunPlan['tables']): Promise<number>;
+};
+
+/** A worker, the scheduler or the mailbox. */
+export type Handle = Omit<ActorHandle<Summary>, 'call'>;
+
+export type Supervised = {
+  readonly arena: Arena;
+  readonly control: Control;
+  readonly plan: RunPlan;
+  /** The program's own kernels. */
+  readonly userModule: WebAssembly.Module | undefined;
+  readonly handles: readonly Handle[];
+  /** The mailbox's handle. Its faults are not forwarded, since the other hosts already know them. */
+  readonly mailbox: Handle | undefined;
+  readonly pushTimeoutMs: number;
+  readonly hooks: RunHooks;
+  /** Tells the other hosts why the run fails on this one. */
+  tellOthers(fault: Fault): void;
+  onTick(nowMs: number): void;
+};
+
+const tickMs = 25;
+/** Most events that one tick takes from an actor. */
+const tickEvents = 256;
+
+/** Identifies an actor for the watchdog and in messages. */
+type Seat = Pick<Handle, 'index' | 'name' | 'threadId'>;
+
+/** The actors of a run. A scheduler without a thread of its own runs on the first worker's. */
+function seatsOf({ plan, handles }: Supervised): readonly Seat[] {
+  if (!schedulesItself(plan)) return handles;
+  const { threadId = 0 } = handles[0] ?? {};
+  return [...handles, { index: plan.scheduler, name: 'the scheduler', threadId }];
+}
+
+/** Passes the events of the actors to the hooks. */
+function openEvents({ arena, hooks }: Supervised, seats: readonly Seat[]) {
+  const inlets = seats.map(({ index, name }) => {
+    const at = ringAt(arena.layout, index, 'events');
+    // `begun`: the start of a long log line, which arrives in several messages.
+    return { index, name, at, ring: receiver<Event>(openRingReader(arena, at)), begun: '' };
+  });
+  const drain = () => {
+    for (const inlet of inlets) {
+      for (let n = 0; n < tickEvents; n++) {
+        let event = inlet.ring.take();
+        if (event === undefined) break;
+        if (event.kind === 'log') {
+          const line = inlet.begun + event.line;
+          inlet.begun = event.more === true ? line : '';
+          if (event.more === true) continue;
+          event = { kind: 'log', line };
+        }
+        hooks.onEvent?.(event, inlet.index);
+      }
+    }
+  };
+  const end = () => {
+    drain();
+    for (const { index, name, at } of inlets) {
+      const dropped = ringRefusals(arena, at);
+      const line = `${dropped} lines were dropped: ${name} wrote faster than can be shown`;
+      if (dropped > 0) hooks.onEvent?.({ kind: 'log', line }, index);
+    }
+  };
+  return { drain, end };
+}
+
+/** The source location at which a thread is stuck. Empty for built-in programs, whose lines users cannot look up. */
+async function placeOf(threadId: number, source: ProgramSource): Promise<string> {
+  if ('builtIn' in source) return '';
+  const { stackOf } = await import('./thread-stack.ts');
+  return placeIn(await stackOf(threadId), source);
+}
+
+/** Returns a check for each tick, which calls `fail` once when an actor is stuck. */
+function openTimeout(run: Supervised, seats: readonly Seat[], fail: (fault: Fault) => void) {
+  const { control, plan } = run;
+  const watchdog = new Watchdog(run.pushTimeoutMs);
+  let isStuck = false;
+  return (nowMs: number): void => {
+    const activities = seats.map(({ index }) => control.activityOf(index));
+    const stuck = watchdog.step(activities, nowMs);
+    if (stuck === undefined || isStuck) return;
+    isStuck = true;
+    const { name, threadId } = seats[stuck.thread]!;
+    const clock = control.clock(stuck.thread);
+    const what = `${name} is ${stuck.now} at clock ${clock} since ${Math.round(stuck.forMs)} ms`;
+    const remedy = 'a push must return within the push timeout: cut its work into more clocks';
+    void placeOf(threadId, plan.program).then((place) =>
+      fail({ code: 'ERR_TIMEOUT', message: `${what}; ${remedy}${place}` }),
+    );
+  };
+}
+
+/** Starts the plan on all actors, and waits until each has answered or was terminated. `fault`: the first failure. */
+export async function supervise(
+  run: Supervised,
+): Promise<{ readonly summaries: readonly Summary[]; readonly fault: Fault | undefined }> {
+  const { control, hooks } = run;
+  let fault: Fault | undefined;
+  const stop = (found: Fault) => {
+    fault ??= found;
+    control.stop('failed');
+  };
+  const fail = (found: Fault) => {
+    if (fault === undefined) run.tellOthers(found);
+    stop(found);
+  };
+  const pending = new Set(run.handles);
+  const summaries: Summary[] = [];
+  const answers = run.handles.map(async (handle) => {
+    handle.onKept = hooks.onKept?.bind(hooks);
+    handle.onFiling = (filing) => {
+      assert(hooks.onFiling !== undefined, 'only runs that are saved have files');
+      const done = () => control.setFiled(filing.number);
+      hooks.onFiling(filing).then(done, (thrown: unknown) => fail(toFault(thrown)));
+    };
+    const outcome = await handle.run(run.plan, run.userModule);
+    pending.delete(handle);
+    if (outcome.ok) summaries.push(outcome.value);
+    else if (handle === run.mailbox) stop(outcome.fault);
+    else fail(outcome.fault);
+  });
+  const abort = () => fail({ code: 'ERR_ABORTED', message: 'the run was stopped before its end' });
+  if (hooks.signal?.aborted) abort();
+  hooks.signal?.addEventListener('abort', abort, { once: true });
+
+  const seats = seatsOf(run);
+  const events = openEvents(run, seats);
+  const checkTimeout = openTimeout(run, seats, fail);
+  let stoppedAtMs: number | undefined;
+  const timer = setInterval(() => {
+    const nowMs = performance.now();
+    events.drain();
+    run.onTick(nowMs);
+    checkTimeout(nowMs);
+    if (control.stopped()) stoppedAtMs ??= nowMs;
+    const isIgnored = stoppedAtMs !== undefined && nowMs - stoppedAtMs > limits.stopGraceMs;
+    if (isIgnored) for (const handle of pending) void handle.terminate();
+  }, tickMs);
+  await Promise.all(answers);
+  clearInterval(timer);
+  events.end();
+  hooks.signal?.removeEventListener('abort', abort);
+  return { summaries, fault };
+}

@@ -1,0 +1,32 @@
+// Starts the threads of actors. A worker's thread takes 30 ms to start, so the host process starts one while it
+// loads its own code; the first spawned worker gets it.
+import { Worker as Thread, type WorkerOptions } from 'node:worker_threads';
+import { threadEntry } from '../../base/package-files.ts';
+
+export type Role = 'worker' | 'scheduler' | 'mailbox';
+
+let kept: Thread | undefined;
+
+export function startThread(role: Role, options: WorkerOptions = {}): Thread {
+  const { entry, ...how } = threadEntry(`./${role}-actor.cjs`);
+  return new Thread(entry, { ...how, ...options, stdout: false, stderr: false });
+}
+
+/** Keeps a pre-started thread for the next worker that is spawned. It does not keep the process alive. */
+export function keepThread(worker: Thread): void {
+  kept = worker;
+  const lost = () => {
+    if (kept === worker) kept = undefined;
+  };
+  // If it fails, the next spawned worker starts another thread, and reports the reason.
+  worker.on('error', lost).on('exit', lost).unref();
+}
+
+/** A thread that runs the entry of `role` and waits for its boot message. */
+export function takeThread(role: Role, options?: WorkerOptions): Thread {
+  if (role !== 'worker' || kept === undefined) return startThread(role, options);
+  const thread = kept;
+  kept = undefined;
+  thread.ref();
+  return thread;
+}

@@ -1,0 +1,46 @@
+// The watchdog: detects an actor that is stuck in a computation. Pure; the supervisor passes it the actors' published
+// states and the time.
+//
+// An actor increments a counter at every change of its activity. If the counter stalls for longer than the limit while
+// the actor starts, pushes, schedules or folds, it is in an endless loop (or in a kernel that should have been split
+// up). A waiting actor is never blamed: the thread that it waits for is the stuck one.
+import type { Activity } from '../parameter-server/control.ts';
+
+export type Sighting = { readonly now: Activity; readonly steps: number };
+
+type Stuck = { readonly thread: number; readonly now: Activity; readonly forMs: number };
+
+type Memory = { steps: number; sinceMs: number };
+
+/** A longer gap between two checks means that the whole process was suspended, as by Ctrl-Z: no thread is to blame. */
+const pauseMs = 5000;
+
+const computing: ReadonlySet<Activity> = new Set(['starting', 'pushing', 'folding', 'scheduling']);
+
+export class Watchdog {
+  readonly #limitMs: number;
+  readonly #seen: Memory[] = [];
+  #lastMs = Infinity;
+
+  constructor(limitMs: number) {
+    this.#limitMs = limitMs;
+  }
+
+  /** Looks at all actors; returns the one that has been stuck longest, if any is past the limit. */
+  step(sightings: readonly Sighting[], nowMs: number): Stuck | undefined {
+    const sinceLastMs = nowMs - this.#lastMs;
+    this.#lastMs = nowMs;
+    if (sinceLastMs > pauseMs) for (const memory of this.#seen) memory.sinceMs += sinceLastMs;
+    let worst: Stuck | undefined;
+    sightings.forEach(({ now, steps }, thread) => {
+      const before = this.#seen[thread];
+      if (before === undefined || before.steps !== steps || !computing.has(now)) {
+        this.#seen[thread] = { steps, sinceMs: nowMs };
+        return;
+      }
+      const forMs = nowMs - before.sinceMs;
+      if (forMs > this.#limitMs && forMs > (worst?.forMs ?? 0)) worst = { thread, now, forMs };
+    });
+    return worst;
+  }
+}

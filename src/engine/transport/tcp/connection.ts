@@ -1,0 +1,214 @@
+// A connection: frames over one socket, for as long as it lasts.
+//
+// Frames that are written in one turn of the event loop are sent in one system call, since each call wakes the other
+// end. Small frames are copied into one buffer; a long payload is passed to the socket without being copied or changed.
+// When the socket is full, frames wait here until it drains.
+import type { Socket } from 'node:net';
+import { crc32 } from 'node:zlib';
+import { free } from '../../../base/free.ts';
+import { limits } from '../../../base/limits.ts';
+import { FrameParser, frameBytes, headBytes, tailBytes, writeFrame, writeHead } from '../frame.ts';
+import type { Frame } from '../frame.ts';
+import { textOf } from './security.ts';
+
+type ConnectionHandlers = {
+  /** The header and payload of the frame are valid during the call only. */
+  readonly frame: (frame: Frame) => void;
+  /** Bytes came in. */
+  readonly heard?: () => void;
+  /** Called once: the connection has ended, whichever end closed it. */
+  readonly ended: (why: string) => void;
+};
+
+/** Payloads from this size on are not copied. */
+const LONG_BYTES = 16 * 1024;
+/** Small frames are collected up to about this size. */
+const BATCH_BYTES = 64 * 1024;
+
+/** Bytes of a payload that are checksummed at a time. */
+const PIECE_BYTES = 128 * 1024;
+
+/** The socket counts as full from this many queued bytes on. Its own limit, 16 KiB, is too low for long payloads. */
+const FULL_BYTES = 256 * 1024;
+
+const none = new Uint8Array(0);
+
+const isLong = (frame: Frame) => frame.payload.length >= LONG_BYTES;
+
+export class Connection {
+  readonly #socket: Socket;
+  readonly #checksums: boolean;
+  readonly #parser: FrameParser;
+  #handlers: ConnectionHandlers;
+  #pending: Frame[] = [];
+  #scheduled = false;
+  #blocked = false;
+  #over = false;
+  #ending = false;
+  /** The tail of the last long payload, which has yet to be written. */
+  #owedTail: Uint8Array = none;
+  bytesSent = 0;
+  bytesReceived = 0;
+
+  /** `checksums`: true if payloads on this link have a checksum. */
+  constructor(socket: Socket, checksums: boolean, handlers: ConnectionHandlers) {
+    this.#socket = socket;
+    this.#checksums = checksums;
+    this.#handlers = handlers;
+    const onFrame = (frame: Frame) => {
+      if (!this.#over) this.#handlers.frame(frame);
+    };
+    this.#parser = new FrameParser({ checksum: checksums, onFrame });
+    socket.setNoDelay(true);
+    socket.on('data', (chunk: Buffer) => {
+      this.take(chunk);
+      // Node allocates a buffer for each read.
+      if (chunk.length === chunk.buffer.byteLength) free(chunk);
+    });
+    socket.on('drain', () => {
+      this.#blocked = false;
+      this.#flush();
+    });
+    socket.on('error', (error) => this.#finish(textOf(error)));
+    socket.on('end', () => this.#finish('the other end closed it'));
+    socket.on('close', () => this.#finish('it was closed'));
+  }
+
+  get isOver(): boolean {
+    return this.#over;
+  }
+
+  /** Address of the other end. */
+  get remoteHost(): string {
+    return this.#socket.remoteAddress ?? '';
+  }
+
+  /** The other end has authenticated: new handlers take over, and payloads are allowed. */
+  promote(handlers: ConnectionHandlers): void {
+    this.#handlers = handlers;
+    this.#parser.allow(limits.framePayloadBytesMax);
+  }
+
+  /** Takes bytes that arrived, from a socket that does not emit them as `data`. */
+  take(chunk: Uint8Array): void {
+    if (this.#over) return;
+    this.bytesReceived += chunk.length;
+    this.#handlers.heard?.();
+    const problem = this.#parser.feed(chunk);
+    if (problem !== undefined) this.#finish(`invalid data received: ${problem}`);
+  }
+
+  write(frame: Frame): void {
+    if (this.#over || this.#ending) return;
+    this.#pending.push(frame);
+    if (this.#scheduled) return;
+    this.#scheduled = true;
+    queueMicrotask(() => {
+      this.#scheduled = false;
+      this.#flush();
+    });
+  }
+
+  /** Closes the connection at once; `ended` is not called. */
+  destroy(): void {
+    this.#over = true;
+    this.#pending = [];
+    this.#socket.destroy();
+  }
+
+  /**
+   * Sends all written frames, then closes; resolves when the other end has closed too, or after `graceMs`.
+   * Destroying a socket at once could discard bytes that the other end has not read yet.
+   */
+  end(graceMs: number): Promise<void> {
+    if (this.#socket.destroyed) return Promise.resolve();
+    this.#flush();
+    this.#ending = true;
+    return new Promise((resolve) => {
+      const timer = setTimeout(() => this.#socket.destroy(), graceMs);
+      this.#socket.on('close', () => {
+        clearTimeout(timer);
+        resolve();
+      });
+      this.#socket.end();
+    });
+  }
+
+  #finish(why: string): void {
+    if (this.#over) return;
+    this.#over = true;
+    this.#pending = [];
+    if (!this.#ending) this.#socket.destroy();
+    this.#handlers.ended(why);
+  }
+
+  #flush(): void {
+    const frames = this.#pending;
+    let next = 0;
+    this.#socket.cork();
+    while (next < frames.length && !this.#blocked && !this.#over) next = this.#batch(frames, next);
+    this.#pending = next === frames.length ? [] : frames.slice(next);
+    if (this.#owedTail.length > 0 && !this.#over) this.#put(this.#room(0));
+    this.#socket.uncork();
+  }
+
+  /** Writes one batch from index `next` on: small frames, and at most one long frame last. Returns the next index. */
+  #batch(frames: readonly Frame[], next: number): number {
+    let bytes = 0;
+    let end = next;
+    let long: Frame | undefined;
+    for (; end < frames.length && bytes < BATCH_BYTES && long === undefined; end++) {
+      const frame = frames[end]!;
+      if (isLong(frame)) long = frame;
+      bytes += long ? headBytes(long) : frameBytes(frame.header.length, frame.payload.length);
+    }
+    let at = this.#owedTail.length;
+    const buffer = this.#room(bytes);
+    for (const frame of frames.slice(next, long ? end - 1 : end))
+      at = writeFrame(buffer, at, frame, this.#checksums);
+    if (long === undefined) {
+      this.#put(buffer);
+      return end;
+    }
+    writeHead(buffer, at, long, this.#checksums);
+    this.#owedTail = tailBytes(long, this.#putWith(buffer, long.payload));
+    return end;
+  }
+
+  /** Allocates a buffer that holds the pending tail, followed by `bytes` free bytes. */
+  #room(bytes: number): Buffer {
+    const buffer = Buffer.allocUnsafe(this.#owedTail.length + bytes);
+    buffer.set(this.#owedTail, 0);
+    this.#owedTail = none;
+    return buffer;
+  }
+
+  #put(bytes: Uint8Array): void {
+    this.bytesSent += bytes.length;
+    this.#socket.write(bytes);
+    if (this.#socket.writableLength >= FULL_BYTES) this.#blocked = true;
+  }
+
+  /**
+   * Writes a head and a long payload, and returns the payload's checksum (0 if the link has none). A payload above
+   * PIECE_BYTES is written in pieces. Each piece is then still in the CPU cache when the operating system copies it,
+   * and is sent while the next is checksummed.
+   */
+  #putWith(head: Buffer, payload: Uint8Array): number {
+    this.#put(head);
+    if (!this.#checksums) {
+      this.#put(payload);
+      return 0;
+    }
+    let crc = 0;
+    const isOne = payload.length <= PIECE_BYTES;
+    if (!isOne) this.#socket.uncork();
+    for (let at = 0; at < payload.length; at += PIECE_BYTES) {
+      const piece = payload.subarray(at, at + PIECE_BYTES);
+      crc = crc32(piece, crc);
+      this.#put(piece);
+    }
+    if (!isOne) this.#socket.cork();
+    return crc;
+  }
+}

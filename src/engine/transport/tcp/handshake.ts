@@ -1,0 +1,170 @@
+// The handshake that precedes the session on every new connection.
+//
+//   connector                                 acceptor
+//   challenge: its nonce        ──▶  ◀──       challenge: its nonce
+//   hello: join, acceptor's nonce, proof ──▶   does it belong to this run?
+//                               ◀──────       welcome: connector's nonce, proof, members
+//                                              | refuse: reason
+//
+// Nonces are fresh for every connection, which defeats replay attacks. With TLS, the TLS handshake has already proved
+// that the other end has the secret. Without TLS, an HMAC over both nonces proves it without revealing the secret.
+import { randomBytes } from 'node:crypto';
+import { limits } from '../../../base/limits.ts';
+import { decodeHeader, encodeHeader, type Frame, type FrameKind } from '../frame.ts';
+import { mismatch, parseJoin, type Join, type Member } from '../rendezvous.ts';
+import { parseMember } from '../rendezvous.ts';
+import { Connection } from './connection.ts';
+import { isDisagreement, isProof, openLink, proofOf, textOf } from './security.ts';
+import type { Key, Target } from './security.ts';
+
+const NONCE_BYTES = 16;
+const none = new Uint8Array(0);
+
+/** A frame outside sessions: it has only a kind and a header. */
+function plainFrame(kind: FrameKind, header: unknown): Frame {
+  const numbers = { from: 0, to: 0, seq: 0, ack: 0, credit: 0 };
+  return { kind, ...numbers, header: encodeHeader(header), payload: none };
+}
+
+/** Decodes a frame's header as a map. Returns an empty map if it is anything else. */
+function mapOf(frame: Frame): Readonly<Record<string, unknown>> {
+  const header = decodeHeader(frame.header);
+  if ('problem' in header || typeof header.value !== 'object' || header.value === null) return {};
+  return header.value as Record<string, unknown>;
+}
+
+const isNonce = (value: unknown): value is Uint8Array =>
+  value instanceof Uint8Array && value.length === NONCE_BYTES;
+
+const noProof = 'no proof of belonging to this run: do both ends have the same secret?';
+
+const same = (a: unknown, b: Buffer) => isNonce(a) && b.equals(a);
+
+/** A caller that has identified itself and belongs to the run. It waits for `welcome` or `refuse`. */
+export type Caller = {
+  readonly join: Join;
+  readonly connection: Connection;
+  readonly welcome: (members: readonly Member[]) => void;
+  /** Refuses a caller whose rank is taken. The caller may try again: the process with that rank may have died unnoticed. */
+  readonly refuse: (reason: string) => void;
+};
+
+/** Identifies the other end of an accepted connection. `done` is called once. */
+export function receive(
+  open: (handlers: ConstructorParameters<typeof Connection>[2]) => Connection,
+  { self, key }: { readonly self: Join; readonly key: Key },
+  done: (result: Caller | string) => void,
+): Connection {
+  const own = randomBytes(NONCE_BYTES);
+  let theirs: Uint8Array | undefined;
+  let over = false;
+  const settle = (result: Caller | string) => {
+    if (over) return;
+    over = true;
+    if (typeof result === 'string') refuse(result);
+    done(result);
+  };
+  const refuse = (reason: string, final = true) => {
+    connection.write(plainFrame('refuse', { reason, final }));
+    void connection.end(limits.handshakeMs / 10);
+  };
+  const onHello = (frame: Frame) => {
+    const said = mapOf(frame);
+    const join = parseJoin(said);
+    if (typeof join === 'string') return settle(`its hello is refused: ${join}`);
+    const reason = mismatch(self, join);
+    if (reason !== undefined) return settle(reason);
+    if (theirs === undefined || !same(said['nonce'], own))
+      return settle(`its hello (rank ${join.rank}) does not answer our challenge`);
+    const nonce = theirs;
+    if (!isProof(proofOf(key, 'hello', [own, nonce]), said['proof'])) return settle(noProof);
+    const proof = proofOf(key, 'welcome', [own, nonce]);
+    const welcome = (members: readonly Member[]) =>
+      connection.write(plainFrame('welcome', { nonce, rank: self.rank, members, proof }));
+    settle({ join, connection, welcome, refuse: (why) => refuse(why, false) });
+  };
+  const connection = open({
+    frame: (frame) => {
+      const { nonce } = frame.kind === 'challenge' ? mapOf(frame) : {};
+      if (isNonce(nonce)) theirs ??= nonce;
+      else if (frame.kind === 'hello') onHello(frame);
+      else settle(`a ${frame.kind} is no hello`);
+    },
+    ended: (why) => settle(why),
+  });
+  connection.write(plainFrame('challenge', { nonce: own }));
+  return connection;
+}
+
+export type Called =
+  | { readonly kind: 'welcome'; readonly connection: Connection; readonly members: Member[] }
+  /** `final`: trying again would not help. */
+  | { readonly kind: 'failed'; readonly why: string; readonly final: boolean };
+
+type Call = Target & {
+  /** The rank that is expected to answer. */
+  readonly rank: number;
+  readonly self: Join;
+  /** Time from hello to welcome: rank 0 answers when all have joined. */
+  readonly welcomeMs: number;
+};
+
+/** Opens a connection and identifies this host. `done` is called once, unless the returned function cancels the call. */
+export function call(work: Call, done: (result: Called) => void): () => void {
+  const { key, self } = work;
+  const own = randomBytes(NONCE_BYTES);
+  const { socket, ready } = openLink(work, (bytes) => connection.take(bytes));
+  let over = false;
+  let theirs: Uint8Array | undefined;
+  const settle = (result: Called) => {
+    if (over) return;
+    over = true;
+    clearTimeout(timer);
+    if (result.kind === 'failed') connection.destroy();
+    done(result);
+  };
+  const fail = (why: string, final = false) => settle({ kind: 'failed', why, final });
+  const deadline = (what: string, ms: number) =>
+    setTimeout(() => fail(`${what} in ${Math.round(ms)} ms`), ms);
+  let timer = deadline('no answer', limits.handshakeMs);
+  const onFrame = (frame: Frame) => {
+    const said = mapOf(frame);
+    const { nonce, reason, final, members } = said;
+    if (frame.kind === 'refuse') return fail(`it refuses: ${String(reason)}`, final !== false);
+    if (frame.kind === 'challenge' && isNonce(nonce)) {
+      theirs = nonce.slice();
+      const proof = proofOf(key, 'hello', [theirs, own]);
+      connection.write(plainFrame('hello', { ...self, nonce, proof }));
+      clearTimeout(timer);
+      timer = deadline('no welcome', work.welcomeMs);
+      return;
+    }
+    const isAnswer = frame.kind === 'welcome' && same(nonce, own) && said['rank'] === work.rank;
+    const proof = theirs && proofOf(key, 'welcome', [theirs, own]);
+    if (isAnswer && !isProof(proof, said['proof'])) return fail(noProof, true);
+    const table = (Array.isArray(members) ? members : []).map(parseMember);
+    const known = table.filter((member) => typeof member !== 'string');
+    if (!isAnswer || known.length !== self.size) return fail(`its ${frame.kind} is not for us`);
+    settle({ kind: 'welcome', connection, members: known });
+  };
+  socket.on('error', (error) => {
+    const hint = 'do both ends have the same secret and run?';
+    if (isDisagreement(error)) fail(`${textOf(error)}; ${hint}`, true);
+  });
+  const ended = (why: string) => {
+    const wordless = key.kind === 'plain' && theirs === undefined && socket.bytesWritten > 0;
+    fail(
+      wordless
+        ? `${why} before it sent anything: does it have a secret that this host lacks?`
+        : why,
+    );
+  };
+  const connection = new Connection(socket, key.checksums, { frame: onFrame, ended });
+  socket.once(ready, () => connection.write(plainFrame('challenge', { nonce: own })));
+  return () => {
+    if (over) return;
+    over = true;
+    clearTimeout(timer);
+    connection.destroy();
+  };
+}

@@ -1,0 +1,340 @@
+// The mesh: every host is connected to every other by a session over TCP. This is the production Network.
+//
+//   1. Every rank listens on a port (door.ts). Ranks 1… connect to rank 0, which waits for all of them
+//      (rendezvous) and then tells every rank the addresses of all.
+//   2. Each rank connects to the ranks below it; the connection to rank 0 already exists.
+//      A rank that waits for such a connection probes the peer's port: if it is closed, the peer has ended.
+//   3. A single timer drives all sessions. Nothing is left running after close.
+import type { Server } from 'node:net';
+import { SystemError, fromFault, type Fault } from '../../../base/errors.ts';
+import { limits } from '../../../base/limits.ts';
+import type { ClusterPlace } from '../../../base/place.ts';
+import type { LinkStatistics, Network, NetworkListener, Packet } from '../network.ts';
+import { Rendezvous, type Join, type Member } from '../rendezvous.ts';
+import { sessionDefaults, type SessionConfig } from '../session-types.ts';
+import type { Connection } from './connection.ts';
+import { Door, type Listen } from './door.ts';
+import { call, type Called, type Caller } from './handshake.ts';
+import { Peer } from './peer.ts';
+import { Repeats } from './repeats.ts';
+import { keyOf, type Key } from './security.ts';
+
+type Shared = Pick<ClusterPlace, 'rank' | 'size' | 'bind' | 'secret' | 'insecure' | 'runId'>;
+
+export type MeshOptions = Shared & {
+  /** Address of rank 0, as the others reach it. Rank 0 itself listens at `bind`. */
+  readonly host: string;
+  readonly port: number;
+  /** A listening socket, in place of `bind` (and, for rank 0, `port`). */
+  readonly listen?: { readonly server: Server } | { readonly fd: number };
+  /** Called with the port that this host listens at, before any host has joined: useful with port 0. */
+  readonly onListening?: (port: number) => void;
+  /** Worker threads of this host. */
+  readonly threads: number;
+  readonly version: string;
+  readonly log: (text: string) => void;
+  readonly joinTimeoutMs?: number;
+  /** Overrides of the default session settings. They must be the same on all hosts. */
+  readonly session?: Partial<typeof sessionDefaults | SessionConfig>;
+};
+
+export type Mesh = Network & {
+  /** Worker threads of every host, by rank. */
+  readonly threads: readonly number[];
+  /** Delivers packets and lost peers to `listener`. Events that arrived before are delivered at once. */
+  attach(listener: NetworkListener): void;
+  /**
+   * Sends all queued packets and a goodbye, and resolves when the other hosts have them or are gone. They report this
+   * host as lost only if `fault` is given, and then for that reason. Nothing keeps the process alive afterwards.
+   */
+  close(fault?: Fault): Promise<void>;
+};
+
+type Together = {
+  readonly members: readonly Member[];
+  /** By rank; undefined until a peer has connected. */
+  readonly connections: readonly (Connection | undefined)[];
+};
+
+const wildcards: ReadonlySet<string> = new Set(['0.0.0.0', '::', '']);
+const nowMs = () => performance.now();
+
+/**
+ * Joins the hosts of a run, and waits until all have joined.
+ *
+ *     const mesh = await joinMesh({ rank: 1, size: 2, host: '10.0.0.1', port: 4711, … });
+ *     mesh.attach(listener);
+ *     mesh.send(0, { header: { epoch: 3 }, payload });
+ *     await mesh.close();
+ *
+ * @throws ERR_CONFIG for an invalid setting, or when this host does not belong to the run of rank 0; ERR_PEER_LOST when
+ * some ranks did not join in time (it names them), or when another process holds this host's rank.
+ */
+export async function joinMesh(options: MeshOptions): Promise<Mesh> {
+  const { rank, size, host, bind, secret, insecure, runId, version, threads, log } = options;
+  if (size < 1 || size > limits.hostsMax || rank < 0 || rank >= size) {
+    const rule = `a run has 1 to ${limits.hostsMax} hosts, with ranks from 0`;
+    throw new SystemError('ERR_CONFIG', `${rule}, got rank ${rank} of ${size}`);
+  }
+  const addresses = size === 1 ? [] : rank === 0 ? [bind] : [bind, host];
+  const key = keyOf({ secret, insecure, runId, addresses });
+  const listen: Listen = options.listen ?? { host: bind, port: rank === 0 ? options.port : 0 };
+  const door = size > 1 ? new Door({ listen, key, log, nowMs }) : undefined;
+  const port = (await door?.open()) ?? 0;
+  const own = { threads, host: wildcards.has(bind) ? '' : bind, port };
+  const self: Join = { rank, size, version, runId, incarnation: Date.now(), ...own };
+  door?.know(self);
+  options.onListening?.(port);
+  const joining = { options, key, self, door, repeats: new Repeats(log) };
+  try {
+    if (size === 1) return new TcpMesh(joining, { members: [self], connections: [] });
+    return new TcpMesh(joining, await (rank === 0 ? gather(joining) : enter(joining)));
+  } catch (error) {
+    door?.close();
+    throw error;
+  }
+}
+
+type Joining = {
+  readonly options: MeshOptions;
+  readonly key: Key;
+  readonly self: Join;
+  readonly door: Door | undefined;
+  /** Rate-limits the log of repeatedly refused connections. */
+  readonly repeats: Repeats;
+};
+
+/** Rank 0: waits for all others. */
+function gather({ options, self, door, repeats }: Joining): Promise<Together> {
+  const { log, joinTimeoutMs = limits.joinTimeoutMs } = options;
+  const rendezvous = new Rendezvous({ self, deadlineMs: nowMs() + joinTimeoutMs });
+  const callers: Caller[] = [];
+  return new Promise((resolve, reject) => {
+    const feed = (input: Parameters<Rendezvous['step']>[0]) => {
+      for (const output of rendezvous.step(input, nowMs())) {
+        if (output.kind === 'refuse') {
+          const caller = callers[output.link];
+          repeats.say(`refused ${caller?.connection.remoteHost}: ${output.reason}`);
+          caller?.refuse(output.reason);
+        } else {
+          clearInterval(timer);
+          if (output.kind === 'failed') {
+            for (const { connection } of callers) connection.destroy();
+            reject(fromFault(output.fault));
+          } else {
+            const { members, links } = output;
+            const linked = links.map((link) => (link === undefined ? undefined : callers[link]));
+            for (const caller of linked) caller?.welcome(members);
+            resolve({ members, connections: linked.map((caller) => caller?.connection) });
+          }
+        }
+      }
+    };
+    const timer = setInterval(() => {
+      door?.tick();
+      feed({ kind: 'tick' });
+    }, limits.sessionTickMs);
+    door?.admit((caller) => {
+      const link = callers.push(caller) - 1;
+      const { connection, join } = caller;
+      connection.promote({
+        frame: (frame) => {
+          log(`rank ${join.rank} sent a ${frame.kind} before it was welcome`);
+          connection.destroy();
+          feed({ kind: 'unlinked', link });
+        },
+        ended: (why) => {
+          repeats.say(`rank ${join.rank} went away before all were there: ${why}`);
+          feed({ kind: 'unlinked', link });
+        },
+      });
+      const host = join.host === '' ? connection.remoteHost : join.host;
+      feed({ kind: 'join', link, join: { ...join, host } });
+    });
+  });
+}
+
+/** Ranks above 0: connect to rank 0, and retry until it sends a welcome. */
+async function enter({ options, key, self, door, repeats }: Joining): Promise<Together> {
+  const { host, port, joinTimeoutMs = limits.joinTimeoutMs } = options;
+  const beganMs = nowMs();
+  const deadlineMs = beganMs + joinTimeoutMs;
+  const timer = setInterval(() => door?.tick(), limits.sessionTickMs);
+  try {
+    let pauseMs: number = limits.reconnectMinMs;
+    for (;;) {
+      // Even the last attempt has time for an answer: a timeout would hide why rank 0 refuses.
+      const welcomeMs = Math.max(limits.reconnectMaxMs, deadlineMs - nowMs());
+      const work = { host, port, rank: 0, key, self, welcomeMs };
+      const result = await new Promise<Called>((resolve) => void call(work, resolve));
+      if (result.kind === 'welcome') {
+        // Keep the address at which rank 0 was reached, not the one that it reports.
+        const members = result.members.map((m) => (m.rank === 0 ? { ...m, host, port } : m));
+        return { members, connections: [result.connection] };
+      }
+      const what = `rank ${self.rank} cannot join rank 0 at ${host}:${port}: ${result.why}`;
+      if (result.final) throw new SystemError('ERR_CONFIG', what);
+      if (nowMs() + pauseMs >= deadlineMs) {
+        // A DNS failure is retried until the deadline: the name may be right, and rank 0's machine not up yet.
+        const isUnknown = /ENOTFOUND|EAI_/.test(result.why);
+        const next = `\n${host} cannot be resolved: give rank 0 a name or an address that all hosts know`;
+        throw new SystemError('ERR_PEER_LOST', `${what}${isUnknown ? next : ''}`);
+      }
+      // Early failures are not logged: rank 0 may simply not be listening yet.
+      if (nowMs() - beganMs >= limits.reconnectMaxMs) repeats.say(what);
+      await new Promise((resolve) => setTimeout(resolve, pauseMs));
+      pauseMs = Math.min(2 * pauseMs, limits.reconnectMaxMs);
+    }
+  } finally {
+    clearInterval(timer);
+  }
+}
+
+class TcpMesh implements Mesh {
+  readonly rank: number;
+  readonly size: number;
+  readonly threads: readonly number[];
+  readonly #joining: Joining;
+  readonly #peers: readonly (Peer | undefined)[];
+  readonly #timer: NodeJS.Timeout;
+  #listener: NetworkListener | undefined;
+  /** Events that arrived before a listener was attached. Flow control limits their number. */
+  #early: ((listener: NetworkListener) => void)[] = [];
+  #closing: Promise<void> | undefined;
+
+  constructor(joining: Joining, { members, connections }: Together) {
+    const { self, door } = joining;
+    this.#joining = joining;
+    this.rank = self.rank;
+    this.size = self.size;
+    this.threads = members.map(({ threads }) => threads);
+    this.#peers = members.map((member) =>
+      member.rank === self.rank ? undefined : this.#peerOf(member),
+    );
+    const { heartbeatMs = limits.heartbeatMs } = joining.options.session ?? {};
+    // Each tick wakes the thread, and takes a core from a worker for a moment.
+    const tickMs = Math.max(limits.sessionTickMs, heartbeatMs / 10);
+    this.#timer = setInterval(() => this.#tick(), tickMs);
+    connections.forEach((connection, rank) => {
+      // The connection may have broken while others joined.
+      if (connection?.isOver === false) this.#peers[rank]?.attach(connection);
+    });
+    door?.admit((caller) => this.#onCaller(caller, members));
+    this.#tick(); // calls the ranks below
+  }
+
+  attach(listener: NetworkListener): void {
+    this.#listener = listener;
+    const early = this.#early;
+    this.#early = [];
+    for (const tell of early) tell(listener);
+  }
+
+  send(to: number, packet: Packet): void {
+    this.#peer(to).send(packet);
+  }
+
+  hasRoom(to: number): boolean {
+    return this.#peer(to).hasRoom;
+  }
+
+  statistics(): readonly LinkStatistics[] {
+    return this.#all().map((peer) => peer.statistics());
+  }
+
+  close(fault?: Fault): Promise<void> {
+    this.#closing ??= this.#close(fault);
+    return this.#closing;
+  }
+
+  async #close(fault: Fault | undefined): Promise<void> {
+    await Promise.all(this.#all().map((peer) => peer.close(fault)));
+    clearInterval(this.#timer);
+    this.#joining.door?.close();
+  }
+
+  #all(): readonly Peer[] {
+    return this.#peers.filter((peer) => peer !== undefined);
+  }
+
+  #peer(rank: number): Peer {
+    const peer = this.#peers[rank];
+    if (peer !== undefined) return peer;
+    const rule = `rank ${this.rank} of ${this.size} has a link to each other rank`;
+    throw new SystemError('ERR_INTERNAL', `${rule}, and none to ${rank}`);
+  }
+
+  #peerOf(member: Member): Peer {
+    const { options, self, key } = this.#joining;
+    const { rank } = member;
+    const config: SessionConfig = {
+      ...sessionDefaults,
+      softBytes: Math.max(
+        limits.sendSoftBytesMin,
+        Math.floor(limits.sendSoftBytes / (this.size - 1)),
+      ),
+      ...options.session,
+      rank: self.rank,
+      peer: rank,
+      connects: rank < self.rank,
+      peerHost: member.host,
+      incarnation: self.incarnation,
+      peerIncarnation: member.incarnation,
+    };
+    const consumed = (bytes: number) => this.#peers[rank]?.consumed(bytes);
+    return new Peer({
+      config,
+      member,
+      self,
+      key,
+      nowMs,
+      log: options.log,
+      deliver: (packet, bytes) => {
+        if (this.#listener !== undefined) {
+          this.#listener.packet(rank, packet);
+          return consumed(bytes);
+        }
+        const kept = { header: packet.header, payload: new Uint8Array(packet.payload) };
+        this.#early.push((listener) => {
+          listener.packet(rank, kept);
+          consumed(bytes);
+        });
+      },
+      room: () => this.#tell((listener) => listener.room(rank)),
+      lost: (fault) => this.#tell((listener) => listener.lost(rank, fault)),
+    });
+  }
+
+  #tell(what: (listener: NetworkListener) => void): void {
+    if (this.#listener === undefined) this.#early.push(what);
+    else what(this.#listener);
+  }
+
+  #tick(): void {
+    this.#joining.door?.tick();
+    for (const peer of this.#all()) peer.tick();
+  }
+
+  /** Handles a connection from a higher rank: its first one, or a reconnect. */
+  #onCaller({ join, connection, welcome, refuse }: Caller, members: readonly Member[]): void {
+    const peer = this.#peers[join.rank];
+    const { repeats } = this.#joining;
+    const no = (reason: string) => {
+      // Not logged while this host is closing: its run has already reported the reason.
+      if (this.#closing === undefined)
+        repeats.say(`refused rank ${join.rank} from ${connection.remoteHost}: ${reason}`);
+      refuse(reason);
+    };
+    if (peer === undefined || join.rank < this.rank) return no('only ranks above call this one');
+    if (peer.isLost) return no('it was reported lost, and this run goes on without it');
+    if (join.incarnation !== peer.incarnation) {
+      // A second process of the same rank was started by mistake: the first one is not affected.
+      if (peer.isConnected)
+        return no(`rank ${join.rank} is already connected: give each host its own rank`);
+      no(`rank ${join.rank} is another process, and this run goes on without it`);
+      return peer.restarted(join.incarnation);
+    }
+    welcome(members);
+    peer.attach(connection);
+  }
+}

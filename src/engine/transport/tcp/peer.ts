@@ -1,0 +1,248 @@
+// One peer of a mesh: its session, and the current connection of that session.
+import type { Fault } from '../../../base/errors.ts';
+import { limits } from '../../../base/limits.ts';
+import type { Frame } from '../frame.ts';
+import type { LinkStatistics, Packet } from '../network.ts';
+import { giveBack } from '../payloads.ts';
+import type { Join, Member } from '../rendezvous.ts';
+import type { SessionConfig, SessionInput, SessionOutput } from '../session-types.ts';
+import { Session } from '../session.ts';
+import type { Connection } from './connection.ts';
+import { call } from './handshake.ts';
+import { knock } from './knock.ts';
+import { Repeats } from './repeats.ts';
+import type { Key } from './security.ts';
+
+type PeerOptions = {
+  readonly config: SessionConfig;
+  readonly member: Member;
+  readonly self: Join;
+  readonly key: Key;
+  readonly nowMs: () => number;
+  readonly log: (text: string) => void;
+  /** The payload is valid during the call; `bytes` must be passed to `consumed`. */
+  readonly deliver: (packet: Packet, bytes: number) => void;
+  readonly room: () => void;
+  readonly lost: (fault: Fault) => void;
+};
+
+export class Peer {
+  readonly rank: number;
+  readonly #options: PeerOptions;
+  readonly #session: Session;
+  readonly #failures: Repeats;
+  #connection: Connection | undefined;
+  #giveUp: (() => void) | undefined;
+  /** Queue of the session's outputs. It keeps them in order even if a listener sends during a delivery. */
+  #outputs: SessionOutput[] = [];
+  #carryingOut = false;
+  #onClosed: (() => void) | undefined;
+  /** Traffic of earlier connections. */
+  #before = { bytesSent: 0, bytesReceived: 0 };
+  #packets = { packetsSent: 0, packetsReceived: 0 };
+  /** Payloads of the last packets that were sent, until they are acknowledged. */
+  readonly #unsettled: Uint8Array[] = [];
+  #connections = 0;
+  /** True once the peer's port has answered a knock: only then does a closed port mean that the peer has ended. */
+  #canKnock = false;
+  #isKnocking = false;
+  #knockAtMs = 0;
+  /** True if this host is closing after a failure: undelivered packets are then not worth logging. */
+  #givingUp = false;
+
+  constructor(options: PeerOptions) {
+    this.rank = options.member.rank;
+    this.#options = options;
+    this.#failures = new Repeats((text) => this.#log(text));
+    this.#session = new Session(options.config, options.nowMs());
+  }
+
+  get hasRoom(): boolean {
+    return this.#session.hasRoom;
+  }
+
+  get incarnation(): number {
+    return this.#options.member.incarnation;
+  }
+
+  get isConnected(): boolean {
+    return this.#connection !== undefined;
+  }
+
+  get isLost(): boolean {
+    return this.#session.phase === 'lost';
+  }
+
+  statistics(): LinkStatistics {
+    const { bytesSent, bytesReceived } = this.#traffic();
+    const reconnects = Math.max(0, this.#connections - 1);
+    return { rank: this.rank, bytesSent, bytesReceived, ...this.#packets, reconnects };
+  }
+
+  send(packet: Packet): void {
+    this.#step({ kind: 'send', packet });
+  }
+
+  consumed(bytes: number): void {
+    this.#step({ kind: 'consumed', bytes });
+  }
+
+  tick(): void {
+    this.#step({ kind: 'tick' });
+    const isWaiting = !this.isConnected && !this.isLost && !this.#givingUp;
+    if (isWaiting && this.#canKnock && this.#options.nowMs() >= this.#knockAtMs) this.#knock();
+  }
+
+  /** Another process of the same rank has connected: the session was with the old one. */
+  restarted(incarnation: number): void {
+    const { rank, config } = { rank: this.rank, config: this.#options.config };
+    this.#options.log(`rank ${rank} is connecting again as a new process`);
+    const numbers = { from: incarnation, to: config.incarnation, seq: 0, ack: 0, credit: 0 };
+    const none = new Uint8Array(0);
+    const frame: Frame = { kind: 'resume', ...numbers, header: none, payload: none };
+    this.#step({ kind: 'frame', frame });
+  }
+
+  /** Continues the session over this connection. An older connection is half open, and is closed. */
+  attach(connection: Connection): void {
+    this.#detach()?.destroy();
+    this.#connection = connection;
+    this.#connections += 1;
+    connection.promote({
+      frame: (frame) => this.#step({ kind: 'frame', frame }),
+      heard: () => this.#step({ kind: 'heard' }),
+      ended: (why) => {
+        if (this.#connection !== connection) return;
+        this.#detach();
+        this.#step({ kind: 'disconnected', why });
+      },
+    });
+    this.#step({ kind: 'connected' });
+    // Probes the port once while the peer is known to be alive: behind a gateway, the port always looks closed.
+    if (this.#connections === 1 && !this.#options.config.connects) this.#knock();
+  }
+
+  /** Says goodbye; resolves when the peer has everything, or is gone. */
+  async close(fault: Fault | undefined): Promise<void> {
+    this.#givingUp = fault !== undefined;
+    await new Promise<void>((resolve) => {
+      this.#onClosed = resolve;
+      if (this.isLost) return resolve();
+      this.#step(fault === undefined ? { kind: 'close' } : { kind: 'close', fault });
+    });
+    this.#giveUp?.();
+    await this.#detach()?.end(limits.handshakeMs / 10);
+  }
+
+  #log(text: string): void {
+    if (!this.#givingUp) this.#options.log(text);
+  }
+
+  #traffic(): { readonly bytesSent: number; readonly bytesReceived: number } {
+    const { bytesSent = 0, bytesReceived = 0 } = this.#connection ?? {};
+    return {
+      bytesSent: this.#before.bytesSent + bytesSent,
+      bytesReceived: this.#before.bytesReceived + bytesReceived,
+    };
+  }
+
+  #detach(): Connection | undefined {
+    this.#before = this.#traffic();
+    const connection = this.#connection;
+    this.#connection = undefined;
+    return connection;
+  }
+
+  #step(input: SessionInput): void {
+    for (const output of this.#session.step(input, this.#options.nowMs())) {
+      // Queued, so that packets sent during a delivery stay behind earlier packets.
+      this.#outputs.push(output);
+    }
+    if (input.kind === 'send') {
+      this.#packets.packetsSent += 1;
+      this.#unsettled.push(input.packet.payload);
+    }
+    this.#giveBackSettled();
+    if (this.#carryingOut) return;
+    this.#carryingOut = true;
+    try {
+      for (let i = 0; i < this.#outputs.length; i++) this.#carryOut(this.#outputs[i]!);
+    } finally {
+      this.#outputs = [];
+      this.#carryingOut = false;
+    }
+  }
+
+  /**
+   * A socket may still hold a second copy of an acknowledged packet, sent again after a break. If that is overwritten,
+   * no harm is done: the peer ignores it, or finds its checksum wrong and connects anew.
+   */
+  #giveBackSettled(): void {
+    const { acknowledged } = this.#session;
+    // After the end of a session, payloads that the socket may not have written yet are left to the collector.
+    if (acknowledged === undefined) this.#unsettled.length = 0;
+    const open = this.#packets.packetsSent - (acknowledged ?? 0);
+    if (this.#unsettled.length <= open) return;
+    for (const payload of this.#unsettled.splice(0, this.#unsettled.length - open))
+      giveBack(payload);
+  }
+
+  #carryOut(output: SessionOutput): void {
+    const { deliver, room, lost } = this.#options;
+    switch (output.kind) {
+      case 'write':
+        return this.#connection?.write(output.frame);
+      case 'deliver':
+        this.#packets.packetsReceived += 1;
+        return deliver(output.packet, output.bytes);
+      case 'room':
+        return room();
+      case 'connect':
+        return this.#connect();
+      case 'drop':
+        // A lost peer is reported separately, with its own reason.
+        if (!this.isLost) this.#log(`rank ${this.rank}: connection dropped: ${output.why}`);
+        return this.#detach()?.destroy();
+      case 'lost':
+        this.#giveUp?.();
+        return lost(output.fault);
+      case 'left':
+        if (output.dropped > 0)
+          this.#log(`rank ${this.rank} has left; packets not delivered to it: ${output.dropped}`);
+        return;
+      case 'closed':
+        if (output.undelivered > 0)
+          this.#log(`rank ${this.rank}: packets that it may not have got: ${output.undelivered}`);
+        return this.#onClosed?.();
+    }
+  }
+
+  /**
+   * Probes the peer's port. Only the accepting end needs this: the connecting end sees a closed port when it connects.
+   */
+  #knock(): void {
+    const { member, nowMs } = this.#options;
+    if (this.#isKnocking || member.port === 0) return;
+    this.#isKnocking = true;
+    void knock(member).then((answer) => {
+      this.#isKnocking = false;
+      this.#knockAtMs = nowMs() + limits.knockMs;
+      this.#canKnock ||= answer === 'there';
+      if (answer === 'there') this.#step({ kind: 'answered' });
+      if (this.#canKnock && answer === 'gone') this.#step({ kind: 'refused' });
+    });
+  }
+
+  #connect(): void {
+    const { member, key, self } = this.#options;
+    const { host, port, rank } = member;
+    const work = { host, port, rank, key, self, welcomeMs: limits.handshakeMs };
+    this.#giveUp = call(work, (result) => {
+      this.#giveUp = undefined;
+      if (result.kind === 'welcome') return this.attach(result.connection);
+      this.#failures.say(`rank ${rank} at ${host}:${port}: ${result.why}`);
+      this.#step({ kind: 'disconnected', why: result.why });
+      if (result.why.includes('ECONNREFUSED')) this.#step({ kind: 'refused' });
+    });
+  }
+}

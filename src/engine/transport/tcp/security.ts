@@ -1,0 +1,119 @@
+// Security of links: TLS 1.3 with a key that only the hosts of this run have, or none.
+//
+// There are no certificates: a host with the key belongs to the run. The key is derived from the job's secret and the
+// run's id, so a reused secret gives a different key. On an unencrypted link the key, if there is one, still
+// authenticates the hosts: see handshake.ts.
+import { createHmac, timingSafeEqual } from 'node:crypto';
+import { connect as connectPlain, type Socket } from 'node:net';
+import { connect as connectSecure, createSecureContext, TLSSocket } from 'node:tls';
+import { SystemError } from '../../../base/errors.ts';
+import { isLoopback } from '../../../base/place.ts';
+
+/**
+ * Security of the run's links. Only unencrypted traffic between machines needs checksums: TLS has its own, and loopback
+ * traffic needs none.
+ */
+export type Key =
+  | { readonly kind: 'tls'; readonly psk: Buffer; readonly checksums: false }
+  | {
+      readonly kind: 'plain';
+      readonly checksums: boolean;
+      /** The key that both ends must prove they have. */
+      readonly proof?: Buffer;
+    };
+
+type SecurityOptions = {
+  /** At least 16 bytes, the same on all hosts. Undefined: plain TCP, on loopback only. */
+  readonly secret: Uint8Array | undefined;
+  /** Plain TCP for all addresses, with a secret or without. */
+  readonly insecure: boolean;
+  readonly runId: string;
+  /** Addresses in use: the address to listen at, and the address of rank 0. */
+  readonly addresses: readonly string[];
+};
+
+const IDENTITY = 'perpetuum';
+const SECRET_BYTES_MIN = 16;
+
+/** @throws ERR_CONFIG when bytes would cross a network unencrypted without `insecure` */
+export function keyOf({ secret, insecure, runId, addresses }: SecurityOptions): Key {
+  if (secret !== undefined && secret.length < SECRET_BYTES_MIN) {
+    const rule = `a secret has at least ${SECRET_BYTES_MIN} bytes, got ${secret.length}`;
+    throw new SystemError('ERR_CONFIG', `${rule}: make one with openssl rand 32`);
+  }
+  const psk = secret && createHmac('sha256', secret).update(`${IDENTITY} ${runId}`).digest();
+  const away = addresses.find((address) => !isLoopback(address));
+  if (insecure) {
+    return { kind: 'plain', checksums: away !== undefined, ...(psk && { proof: psk }) };
+  }
+  if (psk !== undefined) return { kind: 'tls', psk, checksums: false };
+  if (away === undefined) return { kind: 'plain', checksums: false };
+  const rule = `without a secret hosts speak on the loopback address only, got ${away}`;
+  throw new SystemError('ERR_CONFIG', `${rule}: give all hosts a secret, or --insecure`);
+}
+
+const tls13 = { ciphers: 'TLS_AES_128_GCM_SHA256:PSK', minVersion: 'TLSv1.3' } as const;
+
+type Opening = {
+  readonly socket: Socket;
+  /** The socket event that signals that the link is open. */
+  readonly ready: 'connect' | 'secureConnect' | 'secure';
+};
+
+/** Size of the read buffer of a plain socket. */
+const READ_BYTES = 256 * 1024;
+
+export type Target = { readonly host: string; readonly port: number; readonly key: Key };
+
+/**
+ * Opens a link; the socket emits `ready` or `error`. A plain socket passes its bytes to `take`, in a reused buffer. TLS
+ * sockets, like accepted ones, allocate a buffer for each read and emit it as `data`.
+ */
+export function openLink({ host, port, key }: Target, take: (bytes: Uint8Array) => void): Opening {
+  if (key.kind === 'plain') {
+    const callback = (count: number, buffer: Uint8Array) => {
+      take(buffer.subarray(0, count));
+      return true;
+    };
+    const onread = { buffer: Buffer.allocUnsafeSlow(READ_BYTES), callback };
+    return { socket: connectPlain({ host, port, onread }), ready: 'connect' };
+  }
+  const pskCallback = () => ({ psk: key.psk, identity: IDENTITY });
+  // There is no certificate whose name could be checked: the key authenticates the host.
+  const checkServerIdentity = () => undefined;
+  const socket = connectSecure({ host, port, ...tls13, pskCallback, checkServerIdentity });
+  return { socket, ready: 'secureConnect' };
+}
+
+/** The accepting end of a link, on a socket that was just accepted. */
+export function acceptLink(raw: Socket, key: Buffer): Opening {
+  const pskCallback = (_: unknown, identity: string) => (identity === IDENTITY ? key : null);
+  const secureContext = createSecureContext(tls13);
+  const options = { isServer: true, secureContext, pskCallback };
+  return { socket: new TLSSocket(raw, options), ready: 'secure' };
+}
+
+/** Text of a socket error, without OpenSSL's source locations. */
+export function textOf(error: Error): string {
+  return 'reason' in error && typeof error.reason === 'string' ? error.reason : error.message;
+}
+
+/** True if an error means that the two ends have different keys, or different security. */
+export function isDisagreement(error: Error): boolean {
+  return 'code' in error && typeof error.code === 'string' && error.code.startsWith('ERR_SSL_');
+}
+
+/** Proof of having the key, for a kind of message and the two nonces of a connection. */
+export function proofOf(key: Key, kind: string, nonces: readonly Uint8Array[]): Buffer | undefined {
+  if (key.kind === 'tls' || key.proof === undefined) return undefined;
+  const hmac = createHmac('sha256', key.proof).update(kind);
+  for (const nonce of nonces) hmac.update(nonce);
+  return hmac.digest();
+}
+
+/** True if `shown` is the expected proof. Without a key, anything is accepted. */
+export function isProof(expected: Buffer | undefined, shown: unknown): boolean {
+  if (expected === undefined) return true;
+  const is = shown instanceof Uint8Array && shown.length === expected.length;
+  return is && timingSafeEqual(expected, shown);
+}

@@ -1,0 +1,98 @@
+// Encodes the values that programs send: partial results and work. Plain data is MessagePack. Values that MessagePack
+// would change (typed arrays become bytes, a Map an empty object) are sent as extensions, and values that cannot be
+// sent are refused. Threads and hosts use the same encoding, so a value arrives the same either way.
+//
+//   extension 1   u8 number of the type, then the bytes of the array
+//   extension 2   u8 0 Map, 1 Set, 2 BigInt, then its entries or its text as MessagePack
+import { Decoder, Encoder, ExtensionCodec } from '@msgpack/msgpack';
+import { SystemError } from '../../base/errors.ts';
+
+/** Uint8Array is not in the list: it is sent as bytes, and arrives as a Uint8Array. */
+const arrays = [
+  Float32Array,
+  Float64Array,
+  Int32Array,
+  Uint32Array,
+  Int16Array,
+  Uint16Array,
+  Int8Array,
+  Uint8ClampedArray,
+  BigInt64Array,
+  BigUint64Array,
+] as const;
+const buffer = arrays.length;
+
+const codec = new ExtensionCodec();
+const options = { extensionCodec: codec, ignoreUndefined: true };
+/** The encoder omits `undefined` fields: reading a missing field gives `undefined` anyway. */
+export const valueEncoder = () => new Encoder(options);
+export const valueDecoder = () => new Decoder(options);
+
+function tagged(tag: number, bytes: Uint8Array): Uint8Array {
+  const whole = new Uint8Array(1 + bytes.length);
+  whole[0] = tag;
+  whole.set(bytes, 1);
+  return whole;
+}
+
+codec.register({
+  type: 1,
+  encode(value) {
+    if (value instanceof ArrayBuffer) return tagged(buffer, new Uint8Array(value));
+    if (!ArrayBuffer.isView(value) || value instanceof Uint8Array) return null;
+    const type = arrays.findIndex((each) => value instanceof each);
+    if (type < 0) return null;
+    return tagged(type, new Uint8Array(value.buffer, value.byteOffset, value.byteLength));
+  },
+  decode(data) {
+    const own = data.slice(1).buffer;
+    const type = arrays[data[0] ?? buffer];
+    return type === undefined ? own : new type(own);
+  },
+});
+
+codec.register({
+  type: 2,
+  encode(value) {
+    if (typeof value === 'bigint') return tagged(2, valueEncoder().encode(String(value)));
+    if (value instanceof Map) return tagged(0, valueEncoder().encode([...value]));
+    return value instanceof Set ? tagged(1, valueEncoder().encode([...value])) : null;
+  },
+  decode(data) {
+    const value = valueDecoder().decode(data.subarray(1));
+    if (data[0] === 2) return BigInt(value as string);
+    return data[0] === 0 ? new Map(value as [unknown, unknown][]) : new Set(value as unknown[]);
+  },
+});
+
+/** Registered last. Refuses class instances without own fields, which would arrive as `{}`. */
+codec.register({
+  type: 3,
+  encode(value) {
+    if (typeof value !== 'object' || value === null || Array.isArray(value)) return null;
+    const type = Object.getPrototypeOf(value) as { constructor?: { name?: string } } | null;
+    if (type === null || type === Object.prototype || ArrayBuffer.isView(value)) return null;
+    if (Object.keys(value).length > 0) return null;
+    const rule = 'what push returns and schedule hands out must be plain data';
+    const found = type.constructor?.name ?? 'an object';
+    throw new SystemError('ERR_PROGRAM', `${rule}: numbers, texts, arrays, objects; got ${found}`);
+  },
+  decode: () => undefined,
+});
+
+/** Copies a value as encoding and decoding would, for two loops that share a thread. Plain data is copied directly. */
+export function copyOf(value: unknown): unknown {
+  // MessagePack has no −0.
+  if (typeof value === 'number') return value + 0;
+  if (typeof value === 'string' || typeof value === 'boolean') return value;
+  if (value === undefined || value === null) return null;
+  if (Array.isArray(value)) return Array.from(value, copyOf);
+  if (typeof value !== 'object' || value.constructor !== Object) {
+    return valueDecoder().decode(valueEncoder().encode(value));
+  }
+  const own: Record<string, unknown> = {};
+  for (const [name, field] of Object.entries(value)) {
+    if (field !== undefined) own[name] = copyOf(field);
+  }
+  return own;
+}

@@ -1,0 +1,162 @@
+// Adapts kernel modules from other compilers. Every thread instantiates a module over one shared memory, so the module
+// must have no mutable state. The first two of these memory declarations are rewritten to the third:
+//
+//   (memory 2)                                      a memory of its own
+//   (import "env" "memory" (memory 2))              an imported memory that is not shared
+//   (import "env" "memory" (memory 1 65536 shared)) an imported shared memory
+import { SystemError } from '../../base/errors.ts';
+import { list, Reader, sized, unsigned } from './bytes.ts';
+import { readModule, sectionsOf, type Module, type Section } from './module.ts';
+import { writesStatic, type Range } from './statics.ts';
+
+/** A reason to refuse a module, and what to do. */
+type Refusal = readonly [problem: string, next: string];
+
+const ids = { imports: 2, memory: 5, globals: 6, start: 8, data: 11 } as const;
+const kinds = ['function', 'table', 'memory', 'global'] as const;
+
+type Import = {
+  readonly from: string;
+  readonly kind: (typeof kinds)[number];
+  readonly isShared: boolean;
+};
+
+function readLimits(reader: Reader): number {
+  const flags = reader.byte();
+  reader.unsigned();
+  if (flags & 1) reader.unsigned();
+  return flags;
+}
+
+function importIn(reader: Reader): Import {
+  const from = `${reader.name()}.${reader.name()}`;
+  const kind = kinds[reader.byte()]!;
+  let flags = 0;
+  if (kind === 'function') reader.unsigned();
+  else if (kind === 'global') reader.take(2);
+  else {
+    if (kind === 'table') reader.byte();
+    flags = readLimits(reader);
+  }
+  return { from, kind, isShared: (flags & 2) !== 0 };
+}
+
+/** Indices of the mutable globals. */
+function mutableGlobals(reader: Reader): ReadonlySet<number> {
+  const changing = reader.list(() => {
+    reader.byte();
+    const isMutable = reader.byte() === 1;
+    skipConstant(reader);
+    return isMutable;
+  });
+  return new Set(changing.flatMap((isMutable, i) => (isMutable ? [i] : [])));
+}
+
+/** Reads a constant initializer expression. Returns its value if it is an i32, else undefined. */
+function skipConstant(reader: Reader): number | undefined {
+  const opcode = reader.byte();
+  let value: number | undefined;
+  if (opcode === 0x41) value = Number(reader.signed());
+  else if (opcode === 0x42) reader.signed();
+  else if (opcode === 0x43) reader.take(4);
+  else if (opcode === 0x44) reader.take(8);
+  else if (opcode === 0xfd) reader.take(17);
+  else reader.unsigned();
+  reader.byte();
+  return value;
+}
+
+/** Ranges of memory that are written when the module is instantiated. */
+function constantsIn(reader: Reader): readonly Range[] {
+  return reader
+    .list((): Range => {
+      const flags = reader.unsigned();
+      if (flags === 2) reader.unsigned();
+      const from = flags === 1 ? undefined : (skipConstant(reader) ?? 0);
+      const size = reader.unsigned();
+      reader.take(size);
+      return from === undefined ? { from: 0, to: 0 } : { from, to: from + size };
+    })
+    .filter(({ from, to }) => to > from);
+}
+
+const share = 'threads share its memory';
+
+function refusalOf(module: Module, read: Reading, constants: Range): Refusal | undefined {
+  const globals = read(ids.globals, mutableGlobals) ?? new Set();
+  const own = read(ids.data, constantsIn) ?? [];
+  for (const body of module.bodies) {
+    const changes = body.code.some(
+      ({ opcode, numbers }) => opcode.name === 'global.set' && globals.has(numbers[0]!),
+    );
+    if (changes) {
+      const next =
+        'pass state as an argument, and keep arrays and addresses of variables out of functions; compile Rust with -C lto';
+      return [`${body.name} changes a global variable, or the stack, and ${share}`, next];
+    }
+    const grows = body.code.some(({ opcode }) => /^memory\.(grow|init)$/.test(opcode.name));
+    if (grows) return [`${body.name} allocates memory, and ${share}`, 'pass arrays as arguments'];
+    if (writesStatic(module, body, own)) {
+      return [`${body.name} writes to a static variable, and ${share}`, 'pass it as an argument'];
+    }
+  }
+  const outside = own.find(({ from, to }) => from < constants.from || to > constants.to);
+  if (outside === undefined) return undefined;
+  const room = `${constants.from} to ${constants.to}`;
+  const problem = `constants of the kernel module lie at ${outside.from}, and only ${room} is free`;
+  const { from } = constants;
+  const others = `clang takes -Wl,--global-base=${from}, rustc -C link-arg=-zstack-size=${from}`;
+  const next = `compile AssemblyScript with perpetuum kernel build; ${others}`;
+  return [problem, next];
+}
+
+type Reading = <T>(id: number, read: (reader: Reader) => T) => T | undefined;
+
+const text = (word: string) => sized([...Buffer.from(word)]);
+const sharedMemory = [...text('env'), ...text('memory'), 2, 3, 1, ...unsigned(65_536)];
+
+/** The module with the shared memory in place of its own. */
+function withSharedMemory(bytes: Uint8Array, sections: readonly Section[]): Uint8Array {
+  const isKept = ({ id }: Section) => id !== ids.imports && id !== ids.memory;
+  const parts = sections.filter(isKept).map(({ from, end }) => bytes.subarray(from, end));
+  // Only the type section and custom sections may precede the imports.
+  const kept = sections.filter(isKept);
+  const at = kept.findIndex(({ id }) => id > 1);
+  const imports = Uint8Array.from([ids.imports, ...sized(list([sharedMemory]))]);
+  return Buffer.concat([
+    bytes.subarray(0, 8),
+    ...parts.toSpliced(at === -1 ? parts.length : at, 0, imports),
+  ]);
+}
+
+/**
+ * Rewrites a module for the shared memory, unless it already imports it. `constants`: where its constants may lie.
+ * @throws ERR_CONFIG with the reason if the module cannot be shared
+ */
+export function adoptModule(bytes: Uint8Array, constants: Range): Uint8Array {
+  const refuse = (...[problem, next]: Refusal) =>
+    new SystemError('ERR_CONFIG', `${problem}\n${next}`);
+  const sections = sectionsOf(bytes);
+  const read: Reading = (id, reading) => {
+    const section = sections.find((each) => each.id === id);
+    return section && reading(new Reader(bytes, section.at));
+  };
+  const imports = read(ids.imports, (reader) => reader.list(() => importIn(reader))) ?? [];
+  const foreign = imports.find(({ kind }) => kind !== 'memory');
+  if (foreign !== undefined) {
+    const rule = `it may import env.memory alone, imports ${foreign.from}`;
+    throw refuse(rule, 'write what it calls into the kernel, and compile it without a library');
+  }
+  if (sections.some(({ id }) => id === ids.start)) {
+    const next = 'remove constructors; with clang, do not pass --shared-memory';
+    throw refuse('it runs code when it is loaded, in each thread', next);
+  }
+  const refusal = refusalOf(readModule(bytes), read, constants);
+  if (refusal !== undefined) throw refuse(...refusal);
+  const [memory] = imports;
+  const isMade =
+    memory === undefined ? !sections.some(({ id }) => id === ids.memory) : memory.isShared;
+  return isMade && (memory?.from ?? 'env.memory') === 'env.memory'
+    ? bytes
+    : withSharedMemory(bytes, sections);
+}

@@ -1,0 +1,36 @@
+// Messages between the guardian and its host process, over the process channel ('advanced' serialization:
+// structured clone).
+//
+//   guardian                      host
+//            <------ ready             it listens
+//   job      ------>
+//            <------ event …           JobEvents, in order
+//            <------ alive             heartbeat, every limits.aliveMs
+//            <------ folder            a temporary folder that the host is about to create
+//   stop     ------>                   aborts the job; the host ends within limits.hostExitMs
+//            <------ ending            or, if `after` is set, the job finishes its pass
+//   keep     ------>                   asks for a checkpoint after the pass
+//   taken    ------>                   a piece of output has been written to standard output
+//            <------ done | fault      exactly one, the last message; then the host exits
+//
+// If the channel closes, the host has lost its guardian and exits.
+import type { Fault } from '../../base/errors.ts';
+import type { EarlyEnd } from '../../base/signals.ts';
+import type { Job, JobDone, JobEvent } from '../job.ts';
+
+export type ToHost =
+  | { readonly kind: 'job'; readonly job: Job }
+  | { readonly kind: 'keep' }
+  | { readonly kind: 'taken' }
+  /** `after`: the cause of the stop (see earlyEnds). If set, a training may finish its pass and keep its model. */
+  | { readonly kind: 'stop'; readonly after?: EarlyEnd | undefined };
+
+export type FromHost =
+  | { readonly kind: 'ready' }
+  | { readonly kind: 'alive' }
+  | { readonly kind: 'folder'; readonly path: string }
+  /** The training ends after its pass, and gives its result. */
+  | { readonly kind: 'ending' }
+  | { readonly kind: 'event'; readonly event: JobEvent }
+  | { readonly kind: 'done'; readonly done: JobDone }
+  | { readonly kind: 'fault'; readonly fault: Fault };

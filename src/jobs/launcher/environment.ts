@@ -1,0 +1,218 @@
+// `perpetuum train` under other launchers: reads the environment variables that torchrun, Open MPI, MPICH and Slurm's
+// srun pass to their processes.
+//
+//   torchrun   RANK WORLD_SIZE LOCAL_WORLD_SIZE MASTER_ADDR MASTER_PORT TORCHELASTIC_RUN_ID
+//   Open MPI   OMPI_COMM_WORLD_RANK _SIZE _LOCAL_SIZE PMIX_NAMESPACE
+//   MPICH      PMI_RANK PMI_SIZE PMI_FD MPI_LOCALNRANKS
+//   Slurm      SLURM_PROCID SLURM_STEP_NUM_TASKS, in a step; PMI_FD with --mpi=pmi2
+//
+// Launchers can be nested: mpirun starts its helpers with srun, and torchrun may run under either. The variables of
+// both are then set, and the innermost launcher counts. A launch of one process is treated as an ordinary run.
+import { SystemError } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
+import { expandNodes } from './node-list.ts';
+
+export type Variables = Readonly<Record<string, string | undefined>>;
+
+/** This process's place in a run, as the launcher's variables describe it. */
+export type EnvironmentPlace = {
+  /** The launcher that set the variables. */
+  readonly source: 'torchrun' | 'Open MPI' | 'MPICH' | 'Slurm';
+  readonly rank: number;
+  readonly size: number;
+  /** Address of rank 0, as far as it is given. */
+  readonly master: { readonly host: string | undefined; readonly port: number | undefined };
+  /** An identifier of this launch, if the launcher names one. */
+  readonly launch: string | undefined;
+  /** File descriptor of the PMI socket, through which the launcher's processes find each other (pmi.ts). */
+  readonly pmi: number | undefined;
+  /** Name of the rank variable. A process that has it was started by this launcher, or by a compatible one. */
+  readonly marker: string;
+  /** This host's name, where the environment has it. */
+  readonly host: string | undefined;
+  /** Processes of the run on this machine, which share its cores. */
+  readonly localSize: number;
+  /** Cores that were reserved for this process. */
+  readonly cores: number | undefined;
+  /** Cores of this machine that were reserved for all processes of the run, if the launcher says so. */
+  readonly coresHere?: number | undefined;
+};
+
+/** Largest id of an ordinary Slurm step. The batch script and other special steps have larger ids. */
+const stepIdMax = 4_294_967_000;
+
+function missing(source: string, what: string, next: string): SystemError {
+  return new SystemError('ERR_CONFIG', `${source}: ${what}\n${next}`);
+}
+
+/** A reader of one launcher's variables. */
+function reader(variables: Variables, source: string) {
+  const text = (name: string) => variables[name]?.trim() || undefined;
+  const integer = (name: string, least: number, most: number): number | undefined => {
+    const value = text(name);
+    if (value === undefined) return undefined;
+    const number = /^\d{1,10}$/.test(value) ? Number(value) : -1;
+    if (number >= least && number <= most) return number;
+    const rule = `${name} must be an integer from ${least} to ${most}, got "${value}"`;
+    throw missing(source, rule, 'unset it, or give --host-rank, --world-size and --master');
+  };
+  const need = (name: string, least: number, most: number): number => {
+    const value = integer(name, least, most);
+    if (value !== undefined) return value;
+    const next = 'unset the others, or give --host-rank, --world-size and --master';
+    throw missing(source, `${name} is missing`, next);
+  };
+  /** Rank and size; undefined if the size is 1. */
+  const place = (rankName: string, sizeName: string) => {
+    const size = need(sizeName, 1, limits.hostsMax);
+    const rank = need(rankName, 0, size - 1);
+    return size === 1 ? undefined : { rank, size };
+  };
+  return { text, integer, place };
+}
+
+/** Address at which others find rank 0, if the variables give one. */
+function masterOf({ text, integer }: ReturnType<typeof reader>) {
+  return { host: text('MASTER_ADDR'), port: integer('MASTER_PORT', 1, 65535) };
+}
+
+function torchrun(variables: Variables): EnvironmentPlace | undefined {
+  const source = 'torchrun';
+  const read = reader(variables, source);
+  const { text, integer, place } = read;
+  const found = place('RANK', 'WORLD_SIZE');
+  if (found === undefined) return undefined;
+  const { host, port } = masterOf(read);
+  if (host === undefined || port === undefined) {
+    const what = `${host === undefined ? 'MASTER_ADDR' : 'MASTER_PORT'} is missing`;
+    throw missing(source, what, 'set it to where rank 0 listens, the same for all ranks');
+  }
+  // With an agent store, torchrun itself listens on MASTER_PORT, so rank 0 takes the adjacent port.
+  const taken = text('TORCHELASTIC_USE_AGENT_STORE') === 'True';
+  const beside = port === 65535 ? port - 1 : port + 1;
+  const run = text('TORCHELASTIC_RUN_ID');
+  return {
+    source,
+    ...found,
+    master: { host, port: taken ? beside : port },
+    marker: 'RANK',
+    launch: `${run ?? ''} ${host}:${port}`.trim(),
+    pmi: undefined,
+    host: undefined,
+    cores: undefined,
+    localSize: integer('LOCAL_WORLD_SIZE', 1, found.size) ?? 1,
+  };
+}
+
+function openMpi(variables: Variables): EnvironmentPlace | undefined {
+  const source = 'Open MPI';
+  const read = reader(variables, source);
+  const marker = 'OMPI_COMM_WORLD_RANK';
+  const found = read.place(marker, 'OMPI_COMM_WORLD_SIZE');
+  if (found === undefined) return undefined;
+  const { host, port } = masterOf(read);
+  const job = read.text('SLURM_JOB_NODELIST');
+  return {
+    // In a Slurm job, rank 0 runs on the first host of the job.
+    source,
+    ...found,
+    marker,
+    master: { host: host ?? (job && expandNodes(job)[0]), port },
+    launch: read.text('PMIX_NAMESPACE') ?? read.text('OMPI_MCA_ess_base_jobid'),
+    pmi: undefined,
+    host: read.text('PMIX_HOSTNAME'),
+    cores: undefined,
+    localSize: read.integer('OMPI_COMM_WORLD_LOCAL_SIZE', 1, found.size) ?? 1,
+  };
+}
+
+function mpich(variables: Variables): EnvironmentPlace | undefined {
+  const source = 'MPICH';
+  const read = reader(variables, source);
+  const found = read.place('PMI_RANK', 'PMI_SIZE');
+  if (found === undefined) return undefined;
+  return {
+    source,
+    ...found,
+    master: masterOf(read),
+    marker: 'PMI_RANK',
+    // Ignores PMI_JOBID under mpiexec: mpiexec does not set it, so it would come from another launch.
+    launch: read.text('MPI_LOCALNRANKS') === undefined ? read.text('PMI_JOBID') : undefined,
+    pmi: read.integer('PMI_FD', 0, 65535),
+    // The name by which mpiexec reaches this host.
+    host: read.text('MPIR_CVAR_CH3_INTERFACE_HOSTNAME'),
+    cores: undefined,
+    localSize: read.integer('MPI_LOCALNRANKS', 1, found.size) ?? 1,
+  };
+}
+
+/** Number of tasks on host `node`, from a list like `2(x3),1`: three hosts with two tasks, then one with one. */
+function slurmLocalSize(tasks: string | undefined, node: number): number {
+  const counts = (tasks ?? '').split(',').flatMap((item) => {
+    const [, count = '1', times = '1'] = /^(\d{1,4})(?:\(x(\d{1,4})\))?$/.exec(item) ?? [];
+    return Array.from({ length: Number(times) }, () => Number(count));
+  });
+  return Math.max(1, counts[node] ?? 1);
+}
+
+function slurm(variables: Variables): EnvironmentPlace | undefined {
+  const source = 'Slurm';
+  const read = reader(variables, source);
+  const { text, integer, place } = read;
+  const size = text('SLURM_STEP_NUM_TASKS') === undefined ? 'SLURM_NTASKS' : 'SLURM_STEP_NUM_TASKS';
+  const found = place('SLURM_PROCID', size);
+  if (found === undefined) return undefined;
+  const list = text('SLURM_STEP_NODELIST') ?? text('SLURM_JOB_NODELIST') ?? text('SLURM_NODELIST');
+  const job = text('SLURM_JOB_ID') ?? text('SLURM_JOBID');
+  if (list === undefined || job === undefined) {
+    const what = `${list === undefined ? 'SLURM_JOB_NODELIST' : 'SLURM_JOB_ID'} is missing`;
+    throw missing(source, what, 'start perpetuum by srun');
+  }
+  const { host, port } = masterOf(read);
+  const node = integer('SLURM_NODEID', 0, limits.hostsMax) ?? 0;
+  const tasks = text('SLURM_STEP_TASKS_PER_NODE') ?? text('SLURM_TASKS_PER_NODE');
+  return {
+    source,
+    ...found,
+    marker: 'SLURM_PROCID',
+    // Rank 0 runs on the first host of the list.
+    master: { host: host ?? expandNodes(list)[0], port },
+    launch: `${job}.${text('SLURM_STEP_ID') ?? ''}`,
+    pmi: integer('PMI_FD', 0, 65535),
+    host: text('SLURMD_NODENAME'),
+    localSize: slurmLocalSize(tasks, node),
+    cores: integer('SLURM_CPUS_PER_TASK', 1, 65535),
+    coresHere: integer('SLURM_CPUS_ON_NODE', 1, 65535),
+  };
+}
+
+/** The innermost launcher whose variables are set. */
+function nearestOf(variables: Variables): EnvironmentPlace['source'] | undefined {
+  const text = (name: string) => (variables[name] ?? '').trim();
+  const has = (name: string) => text(name) !== '';
+  // The batch script is not a task of a step, even if it has a task's variables.
+  const step = has('SLURM_STEP_ID') ? Number(text('SLURM_STEP_ID')) : Infinity;
+  const isTask = has('SLURM_PROCID') && step <= stepIdMax;
+  // srun --mpi=pmi2 also sets MPICH's variables, but not MPI_LOCALNRANKS, which mpiexec always sets.
+  const bySrun = isTask && has('PMI_JOBID') && !has('MPI_LOCALNRANKS');
+  if (has('RANK') && has('WORLD_SIZE')) return 'torchrun';
+  if (has('OMPI_COMM_WORLD_RANK') || has('OMPI_COMM_WORLD_SIZE')) return 'Open MPI';
+  if (!bySrun && (has('PMI_RANK') || has('PMI_SIZE'))) return 'MPICH';
+  return isTask ? 'Slurm' : undefined;
+}
+
+/** The program that assigned cores to this process: a launcher, or Slurm for the script of a batch job. */
+export function startedBy(variables: Variables): string | undefined {
+  return nearestOf(variables) ?? (variables['SLURM_JOB_ID'] === undefined ? undefined : 'Slurm');
+}
+
+const places = { torchrun, 'Open MPI': openMpi, MPICH: mpich, Slurm: slurm } as const;
+
+/**
+ * This process's place in the run of another launcher; undefined without a launcher, or if the size is 1.
+ * @throws ERR_CONFIG if a launcher is recognised, but a required variable is missing
+ */
+export function placeFromEnvironment(variables: Variables): EnvironmentPlace | undefined {
+  const nearest = nearestOf(variables);
+  return nearest && places[nearest](variables);
+}

@@ -1,0 +1,208 @@
+// Manifests that train in Kubernetes: a JobSet, or an Indexed Job with a Service of its own where the cluster has no
+// JobSets. Pure: `perpetuum launch --kubernetes` prints them.
+//
+//   pod 0 … N − 1    one host each; RANK, WORLD_SIZE, MASTER_ADDR and MASTER_PORT say which, as for torchrun
+//   Service          headless: gives pods names, by which they find rank 0
+//   Secret           the shared secret that authenticates the hosts
+//   volume           data, models and checkpoints, at /data in every pod
+//
+// If a host is lost, the others exit within seconds. All pods then restart, and resume from the checkpoint.
+import { exitCodeOf } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
+import { earlyEnds } from '../../base/signals.ts';
+
+type Json = string | number | boolean | readonly Json[] | { readonly [name: string]: Json };
+export type Manifest = { readonly [name: string]: Json };
+
+export type KubernetesOptions = {
+  readonly hosts: number;
+  /** Prefix of the names of all objects in the manifest: letters, digits and hyphens. */
+  readonly name: string;
+  readonly image: string;
+  /** PersistentVolumeClaim with the data. */
+  readonly claim: string;
+  /** The unchanged arguments of the training. */
+  readonly line: readonly string[];
+  readonly secret: Uint8Array;
+  /** The training's --threads and --memory. Default: one thread, and the most memory that a host can use. */
+  readonly threads: number | undefined;
+  readonly memory: number | undefined;
+  /** --join-timeout, from `launch` or the training. Default: `podsJoinMs`. */
+  readonly joinTimeoutMs: number | undefined;
+  /** A plain Job, for clusters without JobSets. */
+  readonly isPlainJob: boolean;
+};
+
+const port = 29_511;
+const restartsMax = 20;
+/** Time for the last pass, the scores, and a few seconds to exit. */
+const graceSeconds = (limits.lastPassMs + limits.lastScoresMs) / 1000 + 5;
+/** A long join timeout, because pods may have to wait for machines. */
+const podsJoinMs = 600_000;
+/** Exit codes for which a retry does not help. 1 is not among them: it is also the code of a killed host process. */
+const finalCodes = [2, 3, 5, 6, 7, 124];
+/**
+ * Exit codes of a host that lost a peer, or that stopped because a peer was evicted. Kubernetes requires them in
+ * ascending order.
+ */
+const lostCodes = [exitCodeOf('ERR_PEER_LOST'), earlyEnds.SIGTERM];
+/** Memory of a host: 4 GiB of shared memory, plus room for Node itself. */
+const hostBytes = 5 * 2 ** 30;
+/** The user and group `node` of Node's images. */
+const nodeGroup = 1000;
+const secretMount = '/etc/perpetuum';
+
+const rankField = "metadata.annotations['batch.kubernetes.io/job-completion-index']";
+
+function resourcesOf({ threads = 1, memory = hostBytes }: KubernetesOptions): Manifest {
+  const bytes = `${Math.ceil(memory / 2 ** 20)}Mi`;
+  return { requests: { cpu: `${threads}`, memory: bytes }, limits: { memory: bytes } };
+}
+
+/** The training's arguments, with the options that the pods need and the user has not given. */
+function argumentsOf(options: KubernetesOptions): readonly string[] {
+  const { hosts, line, threads = 1, joinTimeoutMs = podsJoinMs } = options;
+  const unlessGiven = (name: string, value: number) =>
+    line.some((word) => word === name || word.startsWith(`${name}=`)) ? [] : [name, `${value}`];
+  const joining = ['--secret', `${secretMount}/secret`].concat(
+    unlessGiven('--join-timeout', joinTimeoutMs / 1000),
+  );
+  // Escapes $ as $$, because Kubernetes expands $(NAME).
+  return line
+    .map((word) => word.replaceAll('$', () => '$$'))
+    .concat(unlessGiven('--threads', threads), hosts === 1 ? [] : joining);
+}
+
+function podOf(options: KubernetesOptions, master: string): Manifest {
+  const { name, hosts, image, claim } = options;
+  return {
+    subdomain: name,
+    restartPolicy: 'Never',
+    terminationGracePeriodSeconds: graceSeconds,
+    // Lets the user of the image read the secret, and write to the volume.
+    securityContext: { fsGroup: nodeGroup },
+    containers: [
+      {
+        name: 'train',
+        image,
+        args: argumentsOf(options),
+        workingDir: '/data',
+        resources: resourcesOf(options),
+        env: [
+          { name: 'RANK', valueFrom: { fieldRef: { fieldPath: rankField } } },
+          { name: 'WORLD_SIZE', value: `${hosts}` },
+          { name: 'MASTER_ADDR', value: master },
+          { name: 'MASTER_PORT', value: `${port}` },
+        ],
+        volumeMounts: [
+          { name: 'data', mountPath: '/data' },
+          { name: 'secret', mountPath: secretMount, readOnly: true },
+        ],
+      },
+    ],
+    volumes: [
+      { name: 'data', persistentVolumeClaim: { claimName: claim } },
+      { name: 'secret', secret: { secretName: name, defaultMode: 0o400 } },
+    ],
+  };
+}
+
+/** Only a pod that failed on its own counts as a failure: not an evicted pod, nor a pod that lost a peer. */
+function jobSpec(options: KubernetesOptions, master: string): Manifest {
+  const { hosts } = options;
+  const exits = (values: readonly number[]): Json => ({
+    containerName: 'train',
+    operator: 'In',
+    values,
+  });
+  return {
+    completionMode: 'Indexed',
+    completions: hosts,
+    parallelism: hosts,
+    backoffLimit: restartsMax,
+    podFailurePolicy: {
+      rules: [
+        { action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] },
+        { action: 'Ignore', onExitCodes: exits(lostCodes) },
+        { action: 'FailJob', onExitCodes: exits(finalCodes) },
+      ],
+    },
+    template: { spec: podOf(options, master) },
+  };
+}
+
+function jobSetOf(options: KubernetesOptions): readonly Manifest[] {
+  const { name } = options;
+  const job = jobSpec(options, `${name}-hosts-0-0.${name}`);
+  const replicated = { name: 'hosts', replicas: 1, template: { spec: job } };
+  return [
+    {
+      apiVersion: 'jobset.x-k8s.io/v1alpha2',
+      kind: 'JobSet',
+      metadata: { name },
+      spec: {
+        // The JobSet makes the headless Service of this name.
+        network: { enableDNSHostnames: true, subdomain: name, publishNotReadyAddresses: true },
+        replicatedJobs: [replicated],
+      },
+    },
+  ];
+}
+
+function plainJobOf(options: KubernetesOptions): readonly Manifest[] {
+  const { name } = options;
+  return [
+    {
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata: { name },
+      spec: {
+        clusterIP: 'None',
+        publishNotReadyAddresses: true,
+        selector: { 'batch.kubernetes.io/job-name': name },
+        ports: [{ name: 'hosts', port }],
+      },
+    },
+    {
+      apiVersion: 'batch/v1',
+      kind: 'Job',
+      metadata: { name },
+      spec: jobSpec(options, `${name}-0.${name}`),
+    },
+  ];
+}
+
+export function manifestsOf(options: KubernetesOptions): readonly Manifest[] {
+  const { name, secret, isPlainJob } = options;
+  const own: Manifest = {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name },
+    data: { secret: Buffer.from(secret).toString('base64') },
+  };
+  return [own, ...(isPlainJob ? plainJobOf(options) : jobSetOf(options))];
+}
+
+const isPlain = (value: Json): value is string | number | boolean => typeof value !== 'object';
+
+/** Strings are always quoted, so that none is parsed as a number. */
+function yamlLines(value: Json): readonly string[] {
+  if (isPlain(value)) return [JSON.stringify(value)];
+  if (Array.isArray(value)) {
+    const items = value as readonly Json[];
+    if (items.every(isPlain)) return [`[${items.map((item) => JSON.stringify(item)).join(', ')}]`];
+    return items.flatMap((item) =>
+      yamlLines(item).map((line, i) => `${i === 0 ? '- ' : '  '}${line}`),
+    );
+  }
+  return Object.entries(value).flatMap(([name, its]) => {
+    const lines = yamlLines(its);
+    const key = /^[\w-]+$/.test(name) ? name : JSON.stringify(name);
+    const isInline = isPlain(its) || (Array.isArray(its) && its.every(isPlain));
+    return isInline ? [`${key}: ${lines[0]}`] : [`${key}:`, ...lines.map((line) => `  ${line}`)];
+  });
+}
+
+/** Documents of YAML, for `kubectl apply -f -`. */
+export const yamlOf = (manifests: readonly Manifest[]): string =>
+  manifests.map((manifest) => `${yamlLines(manifest).join('\n')}\n`).join('---\n');

@@ -1,0 +1,155 @@
+// The launcher starts one host process per rank, locally or over ssh. Like the guardian of a single host, it owns the
+// terminal, the deadline and the exit code. This file decides nothing: it feeds every event to the state machine
+// (launcher-machine.ts), and carries out the outputs.
+//
+//   terminal, timers ──▶ launch ──▶ machine
+//                         │ ▲
+//           job, stop     ▼ │    events, done | fault       (channel.ts)
+//                   host process × N
+//                     forked, or over ssh (remote/protocol.ts)
+import { limits } from '../../base/limits.ts';
+import { isLoopback } from '../../base/place.ts';
+import type { TrainJob } from '../job.ts';
+import { Alarm } from './alarm.ts';
+import { Attempt, starterOf, type Listener, type Program, type Settings } from './attempt.ts';
+import type { LauncherInput } from './launcher-machine.ts';
+import { planOf, type LaunchPlan } from './plan.ts';
+import type { Renderer } from './renderer.ts';
+import { tell, type Audience } from './reports.ts';
+import {
+  restartEvent,
+  RestartMachine,
+  type Restart,
+  type RestartOutput,
+} from './restart-machine.ts';
+import { freshSecret } from './secret.ts';
+import { listenToTerminal } from './terminal.ts';
+import { Informant, type Watcher } from './watcher.ts';
+
+export type LaunchOptions = Program & {
+  readonly plan: LaunchPlan;
+  readonly job: TrainJob;
+  /** The job runs a module of the user's. */
+  readonly ownProgram: boolean;
+  readonly deadlineMs: number | undefined;
+  readonly renderer: Renderer;
+  readonly watcher?: Watcher | undefined;
+  readonly streams: { readonly out: NodeJS.WriteStream; readonly err: NodeJS.WriteStream };
+  /** If undefined, a new secret is generated. */
+  readonly secret: Uint8Array | undefined;
+  readonly insecure: boolean;
+  readonly joinTimeoutMs: number;
+  /** Maximum number of restarts after a lost host. */
+  readonly restartsMax: number;
+  readonly spread?: Audience['spread'];
+};
+
+/** The job for a restart: it resumes from the previous attempt's checkpoints, even with --fresh. */
+function again(job: TrainJob): TrainJob {
+  const { checkpoint } = job;
+  return checkpoint === undefined ? job : { ...job, checkpoint: { ...checkpoint, fresh: false } };
+}
+
+function machineOf({ plan, job, ownProgram, deadlineMs, restartsMax }: LaunchOptions) {
+  return new RestartMachine({
+    hosts: [...plan.ranks, ...plan.spares].map(({ host }) => host),
+    spares: plan.spares.length,
+    port: plan.port,
+    ownProgram,
+    keepsStates: job.checkpoint !== undefined,
+    deadlineMs,
+    silentTicksMax: limits.hostSilenceMs / limits.aliveMs,
+    restartsMax,
+  });
+}
+
+/** Settings shared by all attempts. */
+function settingsOf(options: LaunchOptions): Settings {
+  const { plan, secret, insecure, joinTimeoutMs, renderer } = options;
+  // Links within this machine need no encryption, but processes are still authenticated.
+  const all = [...plan.ranks, ...plan.spares];
+  const isHere = all.every(({ ssh }) => ssh === undefined) && isLoopback(plan.rankZeroHost);
+  return {
+    start: starterOf(plan, options),
+    secret: secret ?? freshSecret(),
+    insecure: insecure || (secret === undefined && isHere),
+    joinTimeoutMs,
+    renderer,
+    err: options.streams.err,
+  };
+}
+
+/**
+ * Runs the job on all ranks, to its end. Resolves to the exit code; no process is left.
+ * @throws ERR_CONFIG when the package for other hosts cannot be read; nothing was started then.
+ */
+export function launch(options: LaunchOptions): Promise<number> {
+  const { plan, renderer, job, deadlineMs, spread } = options;
+  const settings = settingsOf(options);
+  const machine = machineOf(options);
+  const informant = new Informant(options.watcher);
+  const audience = { informant, renderer, job, speaks: true, head: () => '', spread };
+
+  return new Promise((resolve) => {
+    const listener: Listener = {
+      message(rank, message) {
+        informant.heard(rank, message);
+        feed({ kind: 'message', rank, message });
+      },
+      ended: (rank, end) => feed({ kind: 'exit', rank, end }),
+    };
+    let attempt = new Attempt(plan, job, settings, listener);
+    const grace = new Alarm(() => feed({ kind: 'graceOver' }));
+    const causeGrace = new Alarm(() => feed({ kind: 'causeOver' }));
+    const leave = () => {
+      grace.clear();
+      causeGrace.clear();
+      attempt.release();
+    };
+    const restart = ({ members, ...event }: Restart) => {
+      leave();
+      attempt = new Attempt(planOf(plan, members), again(job), settings, listener);
+      const told = restartEvent({ ...event, hosts: members.length });
+      informant.told(told);
+      renderer.show(told);
+    };
+    const act = (output: RestartOutput): void => {
+      switch (output.kind) {
+        case 'start':
+        case 'sendJob':
+        case 'sendStop':
+        case 'sendKeep':
+        case 'kill':
+        case 'show':
+          return attempt.act(output);
+        case 'startCauseGrace':
+          return causeGrace.set(limits.causeGraceMs);
+        case 'startGrace':
+          return grace.set(output.ms ?? limits.killGraceMs);
+        case 'endGrace':
+          return grace.clear();
+        case 'restart':
+          return restart(output);
+        case 'exit':
+          unlisten();
+          leave();
+          void informant.end(output.code).then(() => resolve(output.code));
+          return;
+        case 'warn':
+        case 'result':
+        case 'remark':
+        case 'failure':
+          return tell(audience, output);
+      }
+    };
+    const feed = (input: LauncherInput) => machine.step(input).forEach(act);
+    const unlisten = listenToTerminal({ deadlineMs, out: options.streams.out }, (input) => {
+      if (input.kind === 'tick') {
+        attempt.beat();
+        renderer.tick();
+      }
+      feed(input);
+    });
+    feed({ kind: 'begin' });
+  });
+}

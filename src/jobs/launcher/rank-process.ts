@@ -1,0 +1,134 @@
+// How launcher and guardian control a host process: a local fork here, or over ssh in remote/remote-rank.ts.
+import type { ChildProcess } from 'node:child_process';
+import type { Readable } from 'node:stream';
+import type { Fault } from '../../base/errors.ts';
+import { limitRemedy } from '../../base/system-limits.ts';
+import { defaultThreads } from '../../base/threads.ts';
+import type { FromHost, ToHost } from './channel.ts';
+import type { HostProcess } from './inner-host.ts';
+import { LastWords } from './last-words.ts';
+import { watchMemoryKills } from './memory-kills.ts';
+import { Leftovers } from './leftovers.ts';
+import type { RankEnd } from './guardian-machine.ts';
+
+export type RankListener = {
+  message(message: FromHost): void;
+  /** Output of the process or its connection besides the messages. */
+  text(text: string): void;
+  /** Called once, after all other callbacks. */
+  ended(end: RankEnd): void;
+  /** The launcher's standard error. If its reader is slow, the hosts' output is slowed down. */
+  readonly err: NodeJS.WriteStream;
+};
+
+export type RankProcess = {
+  send(message: ToHost): void;
+  /** Sends a heartbeat. Called every limits.aliveMs. */
+  beat(): void;
+  /** Kills the process. `ended` follows, unless the process cannot be reached. */
+  kill(): void;
+  /** Releases the launcher's resources for the process, without waiting. */
+  release(): void;
+  /** Number of cores that the process may use; known after its first message. */
+  cores(): number;
+};
+
+/** Time to wait for a process's last output after its exit. A grandchild may keep the pipe open. */
+export const lastWordsMs = 200;
+
+/**
+ * Calls `ended` when the process exits. `ended` returns a callback, which runs after the process's last output, or
+ * after `lastWordsMs`.
+ */
+export function onExit(
+  child: Pick<HostProcess, 'on' | 'once'>,
+  ended: (code: number | null, signal: string | null) => () => void,
+): void {
+  child.on('exit', (code, signal) => {
+    const report = ended(code, signal);
+    const late = setTimeout(report, lastWordsMs);
+    child.once('close', () => {
+      clearTimeout(late);
+      report();
+    });
+  });
+}
+
+/** Signals a child only if it is running. A child that did not start has id 0, which would signal the process group. */
+export function endChild<Signal extends 'SIGTERM' | 'SIGKILL'>(
+  child: Pick<ChildProcess, 'pid' | 'exitCode' | 'signalCode'> & { kill(signal: Signal): boolean },
+  signal: Signal,
+): void {
+  const running = child.exitCode === null && child.signalCode === null;
+  if (child.pid !== undefined && running) child.kill(signal);
+}
+
+function sendTo(host: Pick<HostProcess, 'connected' | 'send'>, message: ToHost): void {
+  // Send errors are ignored: the host is about to end, and its exit is reported instead.
+  if (host.connected) host.send(message, () => undefined);
+}
+
+/** Copies a stream of a process to standard error, with backpressure. */
+export function passOn(
+  source: Readable,
+  words: LastWords,
+  listener: Pick<RankListener, 'text' | 'err'>,
+): void {
+  const { err } = listener;
+  source.setEncoding('utf8');
+  source.on('data', (text: string) => {
+    words.add(text);
+    listener.text(text);
+    if (!err.writableNeedDrain) return;
+    source.pause();
+    err.once('drain', () => source.resume());
+  });
+  source.on('error', () => source.destroy());
+}
+
+/** A rank on this machine. `name`: what messages call the process. */
+export function forkRank(host: HostProcess, listener: RankListener, name: string): RankProcess {
+  const words = new LastWords();
+  for (const stream of [host.stdout, host.stderr]) if (stream) passOn(stream, words, listener);
+  const leftovers = new Leftovers();
+  host.on('message', (message) => {
+    leftovers.heard(message as FromHost);
+    listener.message(message as FromHost);
+  });
+  let over = false;
+  const end = (how: Omit<RankEnd, 'lastWords'>) => {
+    if (over) return;
+    over = true;
+    listener.ended({ ...how, lastWords: words.lines() });
+  };
+  const ranOut = watchMemoryKills();
+  onExit(host, (code, signal) => {
+    leftovers.remove();
+    const how = { code, signal, outOfMemory: ranOut(signal) };
+    return () => end(how);
+  });
+  host.on('error', (error) => {
+    // A host with a process id has started: the error is then only a lost message, and `exit` will follow.
+    if (host.pid !== undefined) return;
+    const what = `${name} could not be started: ${error.message}`;
+    const remedy = limitRemedy(error.message);
+    const fault: Fault =
+      remedy === undefined
+        ? { code: 'ERR_INTERNAL', message: what }
+        : { code: 'ERR_LIMIT', message: `${what}\n${remedy}` };
+    end({ code: null, signal: null, fault });
+  });
+  return {
+    send: (message) => sendTo(host, message),
+    beat: () => undefined,
+    kill: () => endChild(host, 'SIGKILL'),
+    release() {
+      endChild(host, 'SIGKILL');
+      leftovers.remove();
+      // A grandchild of a user's program may still hold the pipes: they are not waited for.
+      host.stdout?.destroy();
+      host.stderr?.destroy();
+    },
+    cores: () => defaultThreads(),
+  };
+}

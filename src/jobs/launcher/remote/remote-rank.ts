@@ -1,0 +1,173 @@
+// The launcher's end of the ssh connection to a remote host: see protocol.ts.
+import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
+import type { Fault } from '../../../base/errors.ts';
+import type { ToHost } from '../channel.ts';
+import { howEnded, LastWords } from '../last-words.ts';
+import { endChild, lastWordsMs, onExit, passOn } from '../rank-process.ts';
+import type { RankListener, RankProcess } from '../rank-process.ts';
+import { encodeFrame, FrameReader } from './frames.ts';
+import { helloMark, type FromRelay, type Hello, type ToRelay } from './protocol.ts';
+import { nodeFault, noSshFault, sshCommand, sshFault } from './ssh.ts';
+import type { RankEnd } from '../guardian-machine.ts';
+
+export type RemoteOptions = {
+  readonly ssh: readonly string[];
+  /** `host` or `user@host`. */
+  readonly host: string;
+  /** The package of code (see packCode): the same for all hosts. */
+  readonly code: Buffer;
+  /** The host's entry file in the package. */
+  readonly entry: string;
+  readonly cwd: string;
+};
+
+/** Maximum bytes that a login shell may print before the greeting. */
+const bannerBytesMax = 64 * 1024;
+
+/** Waits for the greeting line that precedes the messages. Everything before it is shell output. */
+class Greeting {
+  #text = Buffer.alloc(0);
+
+  /** Returns the greeting and the bytes after it, once it is complete. @throws if too many other bytes come first */
+  push(piece: Buffer): { hello: Hello; rest: Buffer } | undefined {
+    this.#text = Buffer.concat([this.#text, piece]);
+    const mark = this.#text.indexOf(`\n${helloMark}`);
+    const end = mark < 0 ? -1 : this.#text.indexOf('\n', mark + 1);
+    if (end >= 0) {
+      const line = this.#text.subarray(mark + 1 + helloMark.length, end).toString();
+      return { hello: JSON.parse(line) as Hello, rest: this.#text.subarray(end + 1) };
+    }
+    if (this.#text.length > bannerBytesMax) throw new Error('no greeting');
+    return undefined;
+  }
+}
+
+export function startRemoteRank(options: RemoteOptions, listener: RankListener): RankProcess {
+  return new RemoteRank(options, listener);
+}
+
+class RemoteRank implements RankProcess {
+  readonly #options: RemoteOptions;
+  readonly #listener: RankListener;
+  readonly #ssh: ChildProcessWithoutNullStreams;
+  readonly #lastWords = new LastWords();
+  readonly #greeting = new Greeting();
+  readonly #frames = new FrameReader();
+  #hello: Hello | undefined;
+  #refusal: Fault | undefined;
+  #exited: Extract<FromRelay, { kind: 'exit' }> | undefined;
+  #over = false;
+
+  constructor(options: RemoteOptions, listener: RankListener) {
+    this.#options = options;
+    this.#listener = listener;
+    const [command = '', ...words] = sshCommand(options.ssh, options.host);
+    // A separate session: Ctrl-C in the terminal must not end ssh before the host has stopped.
+    const ssh = spawn(command, words, { stdio: ['pipe', 'pipe', 'pipe'], detached: true });
+    this.#ssh = ssh;
+    // Stream errors are ignored: ssh is about to end, and its exit is reported instead.
+    ssh.stdin.on('error', () => undefined);
+    ssh.stdout.on('error', () => undefined);
+    ssh.stdout.on('data', (piece: Buffer) => this.#read(piece));
+    passOn(ssh.stderr, this.#lastWords, listener);
+    ssh.on('error', (error) => {
+      if (ssh.pid !== undefined) return;
+      this.#refusal = noSshFault(command, error.message);
+      this.#end(null);
+    });
+    onExit(ssh, (code) => () => this.#end(code));
+  }
+
+  send(message: ToHost): void {
+    if (this.#hello !== undefined) return this.#write(message);
+    // There is no host process yet, so there is nothing to stop gracefully.
+    this.#ssh.stdin.end();
+    endChild(this.#ssh, 'SIGTERM');
+  }
+
+  beat(): void {
+    if (this.#hello !== undefined) this.#write({ kind: 'beat' });
+  }
+
+  kill(): void {
+    // When stdin ends, the relay kills the host process and removes its files.
+    this.#ssh.stdin.end();
+    if (this.#hello === undefined) endChild(this.#ssh, 'SIGTERM');
+  }
+
+  release(): void {
+    endChild(this.#ssh, 'SIGKILL');
+    for (const stream of [this.#ssh.stdin, this.#ssh.stdout, this.#ssh.stderr]) stream.destroy();
+  }
+
+  cores(): number {
+    return this.#hello?.cores ?? 1;
+  }
+
+  #write(message: ToRelay): void {
+    if (this.#ssh.stdin.writable) this.#ssh.stdin.write(encodeFrame(message));
+  }
+
+  #read(piece: Buffer): void {
+    try {
+      if (this.#hello !== undefined) {
+        for (const one of this.#frames.push(piece)) this.#take(one as FromRelay);
+        return;
+      }
+      const found = this.#greeting.push(piece);
+      if (found) this.#greet(found);
+    } catch (thrown) {
+      const why = thrown instanceof Error ? thrown.message : String(thrown);
+      const next = 'does its login shell print something? it must be silent without a terminal';
+      const message = `${this.#options.host}: the answer is not from perpetuum: ${why}\n${next}`;
+      this.#refuse({ code: 'ERR_PEER_LOST', message });
+    }
+  }
+
+  #greet(found: { hello: Hello; rest: Buffer }): void {
+    const { host, code, entry, cwd } = this.#options;
+    this.#hello = found.hello;
+    const old = nodeFault(host, found.hello.node);
+    if (old !== undefined) return this.#refuse(old);
+    this.#listener.message({ kind: 'alive' });
+    this.#ssh.stdin.write(code);
+    this.#write({ kind: 'start', entry, cwd });
+    this.#read(found.rest);
+  }
+
+  #take(message: FromRelay): void {
+    if (message.kind === 'note') this.#listener.text(`${message.text}\n`);
+    else if (message.kind !== 'exit') this.#listener.message(message);
+    else {
+      this.#exited = message;
+      // Waits for the last output, which may still arrive on stderr.
+      setTimeout(() => this.#end(null), lastWordsMs);
+    }
+  }
+
+  #refuse(fault: Fault): void {
+    this.#refusal ??= fault;
+    this.#ssh.stdin.end();
+    endChild(this.#ssh, 'SIGTERM');
+  }
+
+  #end(code: number | null): void {
+    if (this.#over) return;
+    this.#over = true;
+    this.#ssh.stdin.end();
+    this.#listener.ended({ ...this.#endOf(code), lastWords: this.#lastWords.lines() });
+  }
+
+  /** `code`: exit code of ssh. */
+  #endOf(code: number | null): Omit<RankEnd, 'lastWords'> {
+    const exited = this.#exited;
+    if (this.#refusal !== undefined) return { code, signal: null, fault: this.#refusal };
+    if (exited !== undefined) return { code: exited.code, signal: exited.signal };
+    if (this.#hello === undefined) {
+      const fault = sshFault(this.#options.host, code, this.#lastWords.lines());
+      return { code, signal: null, fault };
+    }
+    const how = howEnded({ code, signal: null });
+    return { code, signal: null, how: `its connection ended (ssh ${how})` };
+  }
+}

@@ -1,0 +1,157 @@
+// The launcher's restarts, as a pure state machine around launcher-machine.ts, which handles a single attempt:
+//
+//   attempt ── a host is lost ──▶ all processes gone ──▶ the next attempt, from the last checkpoint ──▶ …
+//      │                                    └── no restart is left, or the same fault again ──▶ exit
+//      └── a result, another fault, a signal, the deadline ──▶ exit
+//
+// If a host does not come back, a spare host replaces it; without a spare, the others continue alone. Each restart
+// tries the absent hosts again, up to the original number of hosts. If a process fails by itself twice, on the same
+// host at the same clock, a restart will not help, and the run ends.
+import { assert } from '../../base/assert.ts';
+import type { Fault } from '../../base/errors.ts';
+import type { JobEvent } from '../job.ts';
+import {
+  LauncherMachine,
+  type LauncherConfig,
+  type LauncherInput,
+  type LauncherOutput,
+} from './launcher-machine.ts';
+
+export type RestartConfig = LauncherConfig & {
+  /** Number of spare hosts. They are the last entries of `hosts`, and are used only to replace others. */
+  readonly spares: number;
+  /** Attempts after the first one. */
+  readonly restartsMax: number;
+};
+
+export type Restart = {
+  /** The hosts of the next attempt by rank, as indices into `hosts` of the config. */
+  readonly members: readonly number[];
+  /** Number of the restart, from 1. It is 0 while spares only replace hosts that never started. */
+  readonly restart: number;
+  readonly restartsMax: number;
+  /** The reason why the previous attempt ended. */
+  readonly fault: Fault;
+};
+
+export type RestartOutput =
+  | LauncherOutput
+  /** All processes are gone; later events and all ranks belong to the next attempt. */
+  | ({ readonly kind: 'restart' } & Restart);
+
+export function restartEvent({
+  fault,
+  hosts,
+  ...numbers
+}: Omit<Restart, 'members'> & { readonly hosts: number }): Extract<JobEvent, { kind: 'restart' }> {
+  const [what = ''] = fault.message.split('\n');
+  // Before the first restart, a new attempt only puts a spare host in place of one that never began.
+  const isFirst = numbers.restart === 0;
+  const number = isFirst
+    ? 'another begins in its place'
+    : `restart ${numbers.restart} of ${numbers.restartsMax}`;
+  const text = `${what}\n${number}, on ${hosts} ${hosts === 1 ? 'host' : 'hosts'}`;
+  return { kind: 'restart', ...numbers, hosts, text };
+}
+
+/** Where a fault happened: the host's index in the config, if known, and the clock of the run. */
+type Place = { readonly member: number | undefined; readonly clock: number | undefined };
+
+export class RestartMachine {
+  readonly #config: RestartConfig;
+  readonly #size: number;
+  #members: readonly number[];
+  /** Hosts that failed to start since the last counted restart. */
+  #away: readonly number[] = [];
+  #attempt: LauncherMachine;
+  #restarts = 0;
+  #before: Place | undefined;
+
+  constructor(config: RestartConfig) {
+    this.#config = config;
+    this.#size = config.hosts.length - config.spares;
+    this.#members = this.#present();
+    this.#attempt = this.#attemptOf();
+  }
+
+  step(input: LauncherInput): readonly RestartOutput[] {
+    const outputs = this.#attempt.step(input).map((output) => this.#counted(output));
+    const failure = outputs.at(-2);
+    if (outputs.at(-1)?.kind !== 'exit' || failure?.kind !== 'failure') return outputs;
+    const { fault, exitCode } = failure;
+    const earlier = outputs.slice(0, -2);
+    const next = this.#next(fault);
+    if (typeof next !== 'string') return [...earlier, ...next];
+    const told = { ...fault, message: `${fault.message}${next}` };
+    return [...earlier, { ...failure, fault: told }, { kind: 'exit', code: exitCode }];
+  }
+
+  /** The hosts of the next attempt: as many as at the start, if enough are left. */
+  #present(): readonly number[] {
+    const all = this.#config.hosts.map((_, member) => member);
+    return all.filter((member) => !this.#away.includes(member)).slice(0, this.#size);
+  }
+
+  #attemptOf(): LauncherMachine {
+    const names = this.#members.map((member) => this.#config.hosts[member]);
+    assert(
+      names.every((name) => name !== undefined),
+      'members are hosts of the run',
+    );
+    return new LauncherMachine({ ...this.#config, hosts: names });
+  }
+
+  /** One line for tests and traces. */
+  toString(): string {
+    return `restart ${this.#restarts} hosts ${this.#members.join()}: ${this.#attempt.toString()}`;
+  }
+
+  /** Adds the number of restarts to the result of a training. */
+  #counted(output: LauncherOutput): LauncherOutput {
+    if (output.kind !== 'result' || output.done.command !== 'train') return output;
+    if (this.#restarts === 0) return output;
+    const result = { ...output.done.result, restarts: this.#restarts };
+    return { ...output, done: { ...output.done, result } };
+  }
+
+  /** Returns the outputs that start the next attempt or, if the run ends, a text to append to its error message. */
+  #next(fault: Fault): readonly RestartOutput[] | string {
+    const { restartsMax } = this.#config;
+    const { loss } = this.#attempt;
+    if (restartsMax === 0 || loss === undefined) return '';
+    // A lost machine's DNS name or ssh key may be gone, too. That counts as a loss, not as a configuration error.
+    if (fault.code !== 'ERR_PEER_LOST' && loss.away !== 'refused') return '';
+    const member = loss.rank === undefined ? undefined : this.#members[loss.rank];
+    if (loss.away === undefined || !this.#goesOnWithout(member)) {
+      const before = this.#before;
+      if (loss.away === 'refused') return before === undefined ? '' : '\nno host is left';
+      const here: Place = { member, clock: loss.clock };
+      this.#before = here;
+      const isSame = before?.member === here.member && before?.clock === here.clock;
+      if (before && isSame && loss.isOwn) {
+        return '\nit failed in the same way before the restart, so another restart would not help';
+      }
+      if (this.#restarts === restartsMax)
+        return `\nit is lost after ${restartsMax} ${restartsMax === 1 ? 'restart' : 'restarts'}`;
+      this.#restarts += 1;
+      this.#away = [];
+      this.#members = this.#present();
+    }
+    this.#attempt = this.#attemptOf();
+    const restart = { members: this.#members, restart: this.#restarts, restartsMax, fault };
+    return [{ kind: 'restart', ...restart }, ...this.#attempt.step({ kind: 'begin' })];
+  }
+
+  /** Drops a host that failed to start. This does not count as a restart. False if the run needs the host. */
+  #goesOnWithout(member: number | undefined): boolean {
+    if (member === undefined) return false;
+    const before = this.#away;
+    this.#away = [...before, member];
+    const members = this.#present();
+    // The first attempt needs the full number of hosts. After a restart, one is enough.
+    const isEnough = members.length >= (this.#before === undefined ? this.#size : 1);
+    if (isEnough) this.#members = members;
+    else this.#away = before;
+    return isEnough;
+  }
+}

@@ -1,0 +1,92 @@
+// A saved model that predicts one row at a time by plain arithmetic, without kernels, threads and Node. Each model's
+// arithmetic is in `one-row.ts` of its family in src/models.
+import { SystemError } from '../../base/errors.ts';
+import type { NamedTensor } from '../store/tensors.ts';
+import { modelsBy } from '../core/targets.ts';
+import { readTensors } from './tensors.ts';
+
+export type SavedModel = {
+  readonly model: string;
+  readonly facts: Readonly<Record<string, unknown>>;
+  readonly tensors: readonly Pick<NamedTensor, 'name' | 'values'>[];
+};
+
+/** A class, a number, or several numbers. */
+export type Prediction = string | number | boolean | readonly number[];
+
+/** For a model of several targets, the predictions, keyed by target name. */
+export type TargetsPrediction = Readonly<Record<string, string | number | boolean>>;
+
+/** A predicted number, with the ends of the interval around it. */
+export type Ranged = { readonly value: number; readonly low: number; readonly high: number };
+
+/** The input of a prediction: cells keyed by column name, a list of numbers, or a string for a text model. */
+export type Given = object | string;
+
+export type RowModel<P extends Prediction | TargetsPrediction = Prediction> = {
+  /** The classes; empty if the model does not predict any. */
+  readonly classes: readonly P[];
+  /** @throws ERR_CONFIG for a row that lacks a column, ERR_DATA for a number that is too large */
+  predict(row: Given): P;
+  /** The probabilities, in the order of `classes`. @throws as `predict`, and ERR_CONFIG if the model has none */
+  probabilities(row: Given): number[];
+  /** Present in regression models that were trained with a prediction interval. */
+  interval?(row: Given): Ranged;
+  /** Present if there are several targets: one model per target, each with its own classes and probabilities. */
+  readonly targets?: Readonly<Record<string, RowModel>>;
+};
+
+/** Stands in for `probabilities` in a model with several targets or without classes. @throws ERR_CONFIG always */
+export const withoutClasses = () => {
+  throw new SystemError('ERR_CONFIG', 'the model has no classes of its own, so no probabilities');
+};
+
+export type Family = Readonly<Record<string, (saved: SavedModel) => RowModel>>;
+
+function openTargets(saved: SavedModel, open: Family[string]): RowModel<TargetsPrediction> {
+  // Each target's model keeps the common schema unchanged, so all of them encode a row in the same way.
+  const all = modelsBy(saved, (schema) => schema);
+  const targets = Object.fromEntries(all.map(({ name, trained }) => [name, open(trained)]));
+  const said = (row: Given) => all.map(({ name }) => [name, targets[name]!.predict(row)] as const);
+  return {
+    classes: [],
+    targets,
+    predict: (row) => Object.fromEntries(said(row)) as TargetsPrediction,
+    probabilities: withoutClasses,
+  };
+}
+
+/** @throws ERR_CONFIG if `family` does not list the model, or the model is a user's own program */
+export function openModel<P extends Prediction | TargetsPrediction>(
+  saved: SavedModel,
+  family: Family,
+): RowModel<P> {
+  const { model, facts } = saved;
+  const open = Object.hasOwn(family, model) && !('program' in facts) ? family[model] : undefined;
+  if (open !== undefined) {
+    return ('targets' in facts ? openTargets(saved, open) : open(saved)) as RowModel<P>;
+  }
+  const remedy = 'use another file of perpetuum/anywhere, or perpetuum predict';
+  throw new SystemError('ERR_CONFIG', `${model} cannot be scored here, a row at a time: ${remedy}`);
+}
+
+/**
+ * Opens a saved model. `card`: the content of model.json, as `JSON.parse` returns it; `weights`: the bytes of
+ * weights.safetensors. `P`: type of its predictions, if known. @throws ERR_CHECKPOINT if it is not a saved model,
+ * ERR_CONFIG if it needs the library, or another file of `perpetuum/anywhere`
+ */
+export type Open = <P extends Prediction | TargetsPrediction = Prediction>(
+  card: object,
+  weights: ArrayBuffer | Uint8Array,
+) => RowModel<P>;
+
+export const openerOf =
+  (family: Family): Open =>
+  (card, weights) => {
+    const { model, facts } = (card ?? {}) as Partial<SavedModel>;
+    if (typeof model !== 'string' || typeof facts !== 'object' || facts === null) {
+      const rule = 'the card must be what model.json of a saved model has, parsed';
+      throw new SystemError('ERR_CHECKPOINT', rule);
+    }
+    return openModel({ model, facts, tensors: readTensors(weights) }, family);
+  };

@@ -1,0 +1,26 @@
+// Reads weights.safetensors from bytes in memory; src/models/store/safetensors.ts reads it from a file.
+import { broken, readHeader, tensorTypes, type NamedTensor } from '../store/tensors.ts';
+
+const PREFIX_BYTES = 8;
+const what = 'the weights';
+
+/** @throws ERR_CHECKPOINT for anything that is not a complete file */
+export function readTensors(file: ArrayBuffer | Uint8Array): readonly NamedTensor[] {
+  const bytes = ArrayBuffer.isView(file)
+    ? new Uint8Array(file.buffer, file.byteOffset, file.byteLength)
+    : new Uint8Array(file);
+  // The first bytes are the length of the header, little-endian.
+  const prefix = bytes.subarray(0, PREFIX_BYTES);
+  const first = PREFIX_BYTES + prefix.reduceRight((length, byte) => 256 * length + byte, 0);
+  if (first > bytes.length) throw broken(what, 'header longer than file');
+  const header = new TextDecoder().decode(bytes.subarray(PREFIX_BYTES, first));
+  return readHeader(what, header, bytes.length - first).map(
+    ({ name, shape, type, from, count }) => {
+      const Values = tensorTypes[type];
+      const at = first + from;
+      // Copy the bytes: typed arrays need alignment, which the original may lack.
+      const { buffer } = bytes.slice(at, at + count * Values.BYTES_PER_ELEMENT);
+      return { name, shape, values: new Values(buffer) };
+    },
+  );
+}

@@ -1,0 +1,110 @@
+// After a warm start, restores the parameters of the columns and classes that the batch lacks. The batch says nothing
+// about them, but a penalty shrinks the former to 0, and a classifier learns never to predict the latter.
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import { momentsOf } from './parallel/moments.ts';
+import { findTensor, splitShape, viewFloats, type Axes, type TensorAxes } from './axes.ts';
+import type { Session, Tensor, TrainedModel } from './model.ts';
+import { placed } from './row-columns.ts';
+
+/** The extended saved model, and the tensors after training, which are changed in place. */
+type Update = { readonly from: TrainedModel; readonly tensors: readonly Tensor[] };
+
+/** Yields the values before and after training of each tensor that has the axis that `pick` returns. */
+function* pairTensors(
+  arena: Arena,
+  { from, tensors }: Update,
+  axes: Axes,
+  pick: (axes: TensorAxes) => number | undefined,
+) {
+  for (const tensor of tensors) {
+    const axis = pick(axes.tensors?.[tensor.name] ?? {});
+    const saved = findTensor(from, tensor.name);
+    if (axis === undefined || String(saved?.shape) !== String(tensor.shape)) continue;
+    const values = { before: viewFloats(arena, saved!), after: viewFloats(arena, tensor) };
+    yield { name: tensor.name, ...values, ...splitShape(tensor.shape, axis) };
+  }
+}
+
+/** Shrinks the values of a row that are not `absent` until its length is at most 1. */
+function limitLength(row: Float32Array, absent: Uint8Array): void {
+  const sumSquares = (flag: number) =>
+    row.reduce((sum, value, j) => (absent[j] === flag ? sum + value * value : sum), 0);
+  const [kept, trained] = [sumSquares(1), sumSquares(0)];
+  if (kept === 0 || trained === 0 || kept + trained <= 1) return;
+  const factor = Math.sqrt(Math.max(0, 1 - kept) / trained);
+  row.forEach((value, j) => (row[j] = absent[j] === 1 ? value : value * factor));
+}
+
+/** Restores the columns that are 0 in all rows of all hosts. */
+export async function keepAbsentColumns(
+  session: Session,
+  update: Update,
+  { data, axes }: { readonly data: Samples; readonly axes: Axes },
+): Promise<void> {
+  const { arena } = session.host;
+  const pick = ({ column, keepsAbsent }: TensorAxes) => (keepsAbsent === true ? column : undefined);
+  const pairs = [...pairTensors(arena, update, axes, pick)];
+  if (pairs.length === 0) return;
+  const mark = arena.mark();
+  const moments = await momentsOf(session, data);
+  const centre = findTensor(update.from, axes.centre ?? '');
+  const absent = new Uint8Array(data.columns).map((_, j) =>
+    Number(
+      moments.squares(j) === 0 && (centre === undefined || arena.f32[centre.at / 4 + j] === 0),
+    ),
+  );
+  arena.release(mark);
+  if (!absent.includes(1)) return;
+  for (const { name, before, after, outer, length, inner } of pairs) {
+    for (let at = 0; at < after.length; at++) {
+      if (absent[Math.floor(at / inner) % length] === 1) after[at] = before[at]!;
+    }
+    for (let row = 0; row < outer && axes.tensors?.[name]?.isNormalized === true; row++) {
+      limitLength(after.subarray(row * length, (row + 1) * length), absent);
+    }
+  }
+}
+
+/** A bias so low that its class has the probability 0. */
+const maskedBias = -1e4;
+
+/** The model that training starts from: see `TensorAxes.masksAbsent`. `rows`: by class. */
+export function maskAbsentClasses(
+  arena: Arena,
+  from: TrainedModel,
+  { rows, axes }: { readonly rows: readonly number[]; readonly axes: Axes },
+): TrainedModel {
+  if (!rows.includes(0)) return from;
+  const tensors = from.tensors.map((tensor) => {
+    if (axes.tensors?.[tensor.name]?.masksAbsent !== true) return tensor;
+    const biases = viewFloats(arena, tensor).map((bias, k) => (rows[k] === 0 ? maskedBias : bias));
+    return { ...tensor, at: placed(arena, biases) };
+  });
+  return { ...from, tensors };
+}
+
+/**
+ * Restores the classes without rows. The batch determines only the differences among its own classes, so these are
+ * shifted together until the mean of the saved ones is as before. `rows`: by class. `known`: number of saved classes.
+ */
+export function keepAbsentClasses(
+  arena: Arena,
+  update: Update,
+  { rows, known, axes }: { rows: readonly number[]; known: number; axes: Axes },
+): void {
+  if (!rows.includes(0)) return;
+  const anchors = [...rows.keys()].filter((k) => k < known && rows[k]! > 0);
+  for (const pair of pairTensors(arena, update, axes, (tensor) => tensor.class)) {
+    const { before, after, outer, length, inner } = pair;
+    for (let line = 0; line < outer * inner; line++) {
+      const first = Math.floor(line / inner) * length * inner + (line % inner);
+      let shift = 0;
+      for (const k of anchors) shift += after[first + k * inner]! - before[first + k * inner]!;
+      shift /= anchors.length || 1;
+      for (let k = 0, at = first; k < length; k++, at += inner) {
+        after[at] = rows[k] === 0 ? before[at]! : after[at]! - shift;
+      }
+    }
+  }
+}

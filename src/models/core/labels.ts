@@ -1,0 +1,142 @@
+// Messages about labels that a model cannot use, or that are probably of another kind.
+import { SystemError } from '../../base/errors.ts';
+import type { Labelling, Samples } from '../../engine/dataset/dataset.ts';
+import type { FeatureColumn } from '../../engine/dataset/schema.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import { shapeOfLabels } from './label-shape.ts';
+import { valuesOfLabels } from './label-values.ts';
+import type { Session } from './model.ts';
+import { alikeText } from '../../data/load/classes.ts';
+
+type Labelled = Pick<Samples, 'classes' | 'rows'>;
+
+const fraction = /^[+-]?\d*[.,]\d*[1-9]\d*$/;
+
+/** True for over 20 distinct numeric labels, if any has a fraction or there are fewer than 10 rows per label. */
+export function areNumbers({ classes, rows }: Labelled): boolean {
+  if (classes.length <= 20) return false;
+  const areMany = classes.length > rows / 10 || classes.some((name) => fraction.test(name));
+  return areMany && classes.every((name) => name !== '' && Number.isFinite(Number(name)));
+}
+
+/** The end of the error message for fewer than two classes. */
+function tooFew([only]: readonly string[]): string {
+  if (only === undefined) return 'none';
+  return `only "${only}"\nif empty cells are the other class, write a word in them: a row without a label is left out`;
+}
+
+/** @throws ERR_DATA for fewer than two classes */
+export function requireClasses(model: string, { classes }: Labelled): void {
+  if (classes.length >= 2) return;
+  throw new SystemError(
+    'ERR_DATA',
+    `${model} needs at least 2 classes, the labels have ${tooFew(classes)}`,
+  );
+}
+
+/** The hint that classifiers give when the labels look numeric. */
+const modelsOfNumbers = 'lasso and elastic-net predict numbers';
+
+/** Name of the predicted column in messages. */
+function labelName({ label }: Pick<Samples, 'label'>): string {
+  if (label === undefined || label.at < 0) return 'the label';
+  return label.name === '' ? `column ${label.at}` : `"${label.name}"`;
+}
+
+/** Warns if a classifier learns labels that are probably numbers. */
+export async function warnOfNumbers(
+  { host: { arena }, world, warn }: Pick<Session, 'host' | 'world' | 'warn'>,
+  model: string,
+  data: Samples,
+): Promise<void> {
+  // On several hosts the row counts per label are partial, so only `areNumbers` is used.
+  const values = world.size > 1 ? undefined : await valuesOfLabels(data, { arena });
+  const isNumber =
+    values !== undefined && shapeOfLabels(values, data.label?.name).kind === 'number';
+  if (!isNumber && !areNumbers(data)) return;
+  const what = `${labelName(data)}: the labels are ${data.classes.length} numbers`;
+  warn(`${what}, and ${model} learns each as a class of its own; ${modelsOfNumbers}`);
+}
+
+/** Maximum number of columns named in a message. */
+const namedMax = 3;
+
+function hasTwoNumbers({ u8, f32 }: Arena, data: Samples, column: number): boolean {
+  const { storage, stride, blocks } = data;
+  if (storage === 'csr') return false;
+  const [values, bytes] = storage === 'u8' ? [u8, 1] : [f32, 4];
+  const seen = new Set<number>();
+  for (const { x, rows } of blocks) {
+    for (let row = 0; row < rows; row++) {
+      seen.add(values[x / bytes + row * stride + column] ?? NaN);
+      if (seen.size > 2) return false;
+    }
+  }
+  return seen.size === 2;
+}
+
+/** Names of the first few columns with exactly two values, written as arguments for --label. */
+function twoValued(arena: Arena, data: Samples): readonly string[] {
+  const isOne = (feature: FeatureColumn): boolean => {
+    if (feature.part !== undefined) return false;
+    if (feature.kind === 'truth') return true;
+    if ('categories' in feature) return feature.categories.length === 2;
+    return feature.kind === 'number' && hasTwoNumbers(arena, data, feature.to);
+  };
+  const found = (data.schema?.features ?? []).filter(isOne).slice(0, namedMax);
+  return found.map(({ name, at }) => {
+    return name === '' ? String(at) : /^[\w.-]+$/.test(name) ? name : `"${name}"`;
+  });
+}
+
+/** @throws ERR_DATA with the likely remedy, if the data does not have exactly two classes */
+export function requireTwoClasses(
+  model: string,
+  { host: { arena } }: Pick<Session, 'host'>,
+  data: Samples,
+): void {
+  const { classes, label } = data;
+  if (classes.length === 2) return;
+  const refuse = (text: string) => {
+    throw new SystemError('ERR_DATA', `${model} needs 2 classes, ${text}`);
+  };
+  if (classes.length < 2) refuse(`the labels have ${tooFew(classes)}`);
+  const alike = alikeText(classes);
+  if (alike !== undefined) refuse(`the labels have ${classes.length}: ${alike}`);
+  const other = areNumbers(data) ? modelsOfNumbers : 'use mlr';
+  if (label?.isGuessed !== true) refuse(`the labels have ${classes.length}: ${other}`);
+  const others = twoValued(arena, data).map((name) => `--label ${name}`);
+  const remedy =
+    others.length === 0 ? '--label names another' : `with two values there is ${others.join(', ')}`;
+  const reason = label?.notLast === true ? 'no --label was given' : 'it is the last column';
+  const lines = [
+    `${model} answers yes-or-no questions, and ${labelName(data)} has ${classes.length} different values`,
+    `it was taken because ${reason}; ${remedy}`,
+    `to predict ${labelName(data)}: ${other}`,
+  ];
+  throw new SystemError('ERR_DATA', lines.join('\n'));
+}
+
+/** How labels are read for a task. */
+export function labelsFor(task: string): Labelling | 'either' {
+  if (task === 'auto') return 'either';
+  return task === 'classification' ? 'class' : 'number';
+}
+
+/** `remedy`: the option or model that predicts numbers. @throws ERR_CONFIG if numbers were read as classes */
+export function refuseNumbers(data: Samples, remedy: string): void {
+  if (!areNumbers(data)) return;
+  const what = `the labels are ${data.classes.length} different numbers, each read as a class`;
+  throw new SystemError('ERR_CONFIG', `${what}: ${remedy} predicts numbers`);
+}
+
+/** The requested task, or the task that fits the labels. @throws ERR_CONFIG if numbers were read as classes */
+export function taskOf<T extends string>(data: Samples, asked: T | 'auto') {
+  const task =
+    asked !== 'auto' ? asked : data.labels === 'number' ? 'regression' : 'classification';
+  // If `why` is set, the data reader has already chosen between classes and numbers. Its choice stands, because
+  // numeric labels can be classes, such as 1 to 26 in a small table.
+  const isKnown = asked !== 'auto' || data.label?.why !== undefined;
+  if (task === 'classification' && !isKnown) refuseNumbers(data, '--task regression');
+  return task;
+}

@@ -1,0 +1,131 @@
+// Warns users about options that they gave but that have no effect.
+import type { Dataset } from '../../engine/dataset/dataset.ts';
+import type { ModelOptions } from './options.ts';
+
+/** Options that every training accepts, and some models ignore. */
+export const runSettings = ['consistency', 'staleness', 'tolerance', 'passes', 'audit'] as const;
+
+/**
+ * Maps options to the reason why they have no effect, worded to follow "lasso ignores --folds". `false` means that the
+ * option has an effect.
+ */
+export type Unused<Names extends PropertyKey> = {
+  readonly [Name in Names | (typeof runSettings)[number]]?: string | false;
+};
+
+const together = 'because it runs in lock-step';
+/** Options without effect in models whose reads are never stale. */
+export const lockStepOnly = { consistency: together, staleness: together };
+/** Like `lockStepOnly`, but also marks --audit as unused, for models that have no message of their own for it. */
+export const unauditedLockStep = { ...lockStepOnly, audit: together };
+
+const tables = [
+  'drop',
+  'columns',
+  'categorical',
+  'numeric',
+  'text',
+  'tf-idf',
+  'missing',
+  'decimal',
+];
+const texts = ['text-column', 'date-column', 'name-column', 'documents', 'stop-words', 'min-df'];
+
+/** Options for reading data of each kind. */
+export const readingOptions: Readonly<Record<Dataset['kind'], readonly string[]>> = {
+  samples: [...tables, 'day-first', 'join-case', 'image-size', 'phrases'],
+  ratings: ['user', 'item', 'rating'],
+  corpus: [...texts, 'max-df', 'min-length', 'phrases', 'vocabulary'],
+};
+/** Reading options that are fixed at training time, and so have no effect with a saved model. */
+const decided = [
+  'drop',
+  'columns',
+  'categorical',
+  'numeric',
+  'text',
+  'tf-idf',
+  'missing',
+  'join-case',
+  'stop-words',
+  'min-df',
+  'max-df',
+  'min-length',
+];
+const learnsFrom = { samples: 'rows', ratings: 'ratings', corpus: 'documents' };
+
+/** Marks the reading options for other kinds of data as unused. */
+function otherData(input: Dataset['kind']): Unused<string> {
+  const why = `because it learns from ${learnsFrom[input]}`;
+  const own = new Set(readingOptions[input]);
+  const others = Object.values(readingOptions)
+    .flat()
+    .filter((name) => !own.has(name));
+  // Only rows can be held out in groups, not ratings or documents.
+  const names = input === 'samples' ? others : [...others, 'group'];
+  return Object.fromEntries(names.map((name) => [name, why]));
+}
+
+type Given<Data> = {
+  readonly data: Data;
+  /** Names of given options on the command line. */
+  readonly typed: readonly string[];
+  readonly options: ModelOptions;
+  readonly consistency: string;
+};
+
+type Model<Data> = {
+  readonly name: string;
+  readonly input: Dataset['kind'];
+  /** The model reads its files itself. */
+  readonly readsFiles?: boolean;
+  unused?(options: ModelOptions, data: Data): Unused<string>;
+};
+
+/** Formats option names as `--a, --b and --c`. */
+export const listed = (names: readonly string[]) =>
+  names
+    .map((name) => `--${name}`)
+    .join(', ')
+    .replace(/, ([^,]*)$/, ' and $1');
+
+/** A line for each reason, with the options that it applies to. */
+function linesOf(model: string, idle: Iterable<readonly [name: string, why: string]>): string[] {
+  const reasons = new Map<string, string[]>();
+  for (const [name, why] of idle) reasons.set(why, [...(reasons.get(why) ?? []), name]);
+  return Array.from(reasons, ([why, names]) => `${model} ignores ${listed(names)} ${why}`);
+}
+
+/** Warnings about reading options that have no effect with a saved model. `typed`: names of the given options. */
+export function unusedWith(
+  { name, input }: Pick<Model<never>, 'name' | 'input'>,
+  typed: readonly string[],
+) {
+  const why = 'because its training has decided that';
+  const unused: Unused<string> = {
+    ...Object.fromEntries(decided.map((own) => [own, why])),
+    ...otherData(input),
+    ...(input === 'samples' && { phrases: why }),
+  };
+  return linesOf(
+    name,
+    typed.flatMap((own) => (unused[own] ? [[own, unused[own]] as const] : [])),
+  );
+}
+
+/** Warnings about options that have no effect in a training. */
+export function unusedLines<Data extends Dataset>(
+  model: Model<Data>,
+  { data, typed, options, consistency }: Given<Data>,
+): string[] {
+  const unused = {
+    ...(model.readsFiles !== true && otherData(model.input)),
+    ...model.unused?.(options, data),
+  };
+  const idle = typed.flatMap((name) => {
+    const why = unused[name];
+    // Skip the lock-step warning with --consistency bsp: the user has asked for lock-step.
+    return !why || (why === together && consistency === 'bsp') ? [] : [[name, why] as const];
+  });
+  return linesOf(model.name, idle);
+}

@@ -1,0 +1,72 @@
+// Turns a program with its own clocks or schedule into a complete model. The program declares labels, options and
+// predictions as short-form programs do (define.ts).
+import type { Labelling } from '../../engine/dataset/dataset.ts';
+import type { DocumentRow } from '../../engine/dataset/rows/documents.ts';
+import type { RatingRow } from '../../engine/dataset/rows/ratings.ts';
+import type { SampleRow } from '../../engine/dataset/rows/samples.ts';
+import type { AnyProgram, Program, Setup } from '../../engine/program/program.ts';
+import type { Declarations, Given } from './options.ts';
+import { scorerOf, type Scoring } from './scorer.ts';
+
+/** Declarations of a program about its model. */
+export type Declared = {
+  /** Kind of the labels; undefined: the default, classes. */
+  readonly labels: Labelling | undefined;
+  /** Undefined: options are given as `--set NAME=VALUE`, and are not checked. */
+  readonly options: Declarations | undefined;
+  /** Default number of passes; undefined: the program decides. */
+  readonly passes: number | undefined;
+};
+
+/** A row of the program's data, of whichever kind. */
+type AnyRow = SampleRow & RatingRow & DocumentRow;
+
+type Declaring<Options> = Scoring<Options, AnyRow> & {
+  /** Meaning of a row's `y`: a class index (`class`, the default), a number (`number`), or nothing (`none`). */
+  readonly labels?: Labelling;
+  /** Default number of passes, in `ctx.options.passes`. */
+  readonly passes?: number;
+};
+
+const byDefault: Declared = { labels: undefined, options: undefined, passes: undefined };
+
+/** The declarations of `program`, or their defaults. */
+export const declaredBy = (program: AnyProgram): Declared =>
+  'model' in program ? (program.model as Declared) : byDefault;
+
+/** Default clocks of a program that declares its number of passes: one for each pass. */
+const passesOf = ({ options }: Setup<unknown>): number => (options as { passes: number }).passes;
+
+/**
+ * Defines a program with clocks or a schedule of its own. `options`, `labels`, `passes` and `predict` are as in
+ * `defineSamples`: with them it has its own flags, and its saved models predict.
+ *
+ *     export const program = defineProgram({
+ *       name: 'shrink',
+ *       labels: 'number',
+ *       options: { rate: { default: 0.1, help: 'size of a step' } },
+ *       tables: …, start: …, push: …,
+ *       predict: ({ w }, row) => row.dot(w[0]),
+ *     });
+ */
+export function defineProgram<const D extends Declarations, W, S, R = unknown, P = unknown>(
+  program: Program<Given<D>, W, S, R, P> & Declaring<Given<D>> & { readonly options: D },
+): Program<Given<D>, W, S, R, P>;
+export function defineProgram<O, W, S, R = unknown, P = unknown>(
+  program: Program<O, W, S, R, P> & Declaring<O>,
+): Program<O, W, S, R, P>;
+export function defineProgram(
+  program: AnyProgram & Declaring<never> & { readonly options?: Declarations },
+): AnyProgram {
+  const { labels, options, passes, predict } = program;
+  if ((labels ?? options ?? passes ?? predict) === undefined) return program;
+  const model: Declared = { labels, options, passes };
+  const clocks =
+    program.clocks ?? (passes === undefined || program.schedule ? undefined : passesOf);
+  const whole: AnyProgram & { readonly model: Declared } = {
+    ...program,
+    model,
+    ...(clocks && { clocks }),
+  };
+  return predict === undefined ? whole : { ...whole, scorer: scorerOf(predict as never) };
+}

@@ -1,0 +1,376 @@
+// The short form of user programs: `defineSamples` and its siblings. They add the loop over passes, the sums and the
+// stopping rule, and return an ordinary program.
+//
+//   pass k   push ── ctx.rows(), ctx.sum() ──▶ … all partitions, `batch` rows of each a clock
+//            all have finished ── totals ──▶ reported, and passed to stop(now, before)
+import { assert } from '../../base/assert.ts';
+import { countOf, type Dataset, type Labelling } from '../../engine/dataset/dataset.ts';
+import type { Corpus, Ratings, Samples } from '../../engine/dataset/dataset.ts';
+import type { DocumentRow } from '../../engine/dataset/rows/documents.ts';
+import { loadedRows, partsOf } from '../../engine/dataset/rows/loaded.ts';
+import type { RatingRow } from '../../engine/dataset/rows/ratings.ts';
+import type { Rows, SampleRow } from '../../engine/dataset/rows/samples.ts';
+import { atOnce, checkFunctions } from '../../engine/program/module.ts';
+import type { AnyProgram, Context, PartitionWork, Program } from '../../engine/program/program.ts';
+import type { OwnRows, OwnState, PushContext, Setup, TableSpec } from '../../engine/program/program.ts';
+import { deltaBytesOf, openIncrements } from './increments.ts';
+import { openNamedRows, type NamedRows } from './named-rows.ts';
+import type { Declarations, Given } from './options.ts';
+import { readerOf, rowsIn, type FileShare } from './reader.ts';
+import { scorerOf, type Scoring } from './scorer.ts';
+import { openSums, sumsTables, totalsOf, type Sums } from './sums.ts';
+
+type Known<Options, Data> = Omit<Setup<Options>, 'data'> & { readonly data: Data };
+
+/** Context of a push in the short form: rows (`ctx.rows()`, `ctx.ratings()` or `ctx.documents()`), tables, and sums. */
+export type LearningContext<Options, State, Data, Own = OwnState> = Omit<
+  PushContext<Options, State>,
+  'data' | 'own'
+> & {
+  readonly data: Data;
+  /** State of this push's partition, which the program's `own` has created and earlier pushes have changed. */
+  readonly own: Own;
+  /**
+   * Adds to the sums of the pass, over all partitions and hosts. They are reported and returned, and passed to
+   * `stop`. The objective is `loss` / `rows`.
+   *
+   *     ctx.sum({ loss, rows });
+   */
+  sum(values: Sums): void;
+};
+
+export type Learning<O extends Declarations, State, Data, Row, Own = OwnState> = {
+  /** Name of the model; default: the name of its file. */
+  readonly name?: string;
+  /** `rate: { default: 0.1, help: 'size of a step' }` is `--rate` and `ctx.options.rate`. */
+  readonly options?: O;
+  /** Default of `--passes`, the largest number of passes over the data: 10, or 100 with `stop`. */
+  readonly passes?: number;
+  /** Rows that a push visits; default: all rows of its partition. After each push, others see its changes. */
+  readonly batch?: number | ((setup: Known<Given<O>, Data>) => number);
+  tables(setup: Known<Given<O>, Data>): readonly TableSpec[];
+  /**
+   * Initial value of `ctx.own`, which a partition keeps between pushes: typed arrays by name. They are saved with the
+   * run. `rows`: number of rows of the partition.
+   *
+   *     own: ({ data }) => ({ u: new Float64Array(data.columns) }),
+   */
+  own?(
+    setup: Known<Given<O>, Data>,
+    part: { readonly partition: number; readonly rows: number },
+  ): Own;
+  /** Private state of a worker, `ctx.state`. It is not saved: a resumed run creates it again. */
+  start?(
+    ctx: Omit<Context<Given<O>>, 'data'> & OwnRows & { readonly data: Data; worker: number },
+  ): State;
+  /**
+   * For tables with access `rows`: indices of the rows that the next push will read, by table. `ctx.prng` draws the
+   * same numbers here as in `push`.
+   *
+   *     reads: (ctx) => ({ items: Array.from(ctx.ratings(), ({ item }) => item) }),
+   */
+  reads?(
+    ctx: Omit<LearningContext<Given<O>, State, Data, Own>, 'sum' | 'table'>,
+    work: PartitionWork,
+  ): NamedRows;
+  push(ctx: LearningContext<Given<O>, State, Data, Own>, work: PartitionWork): void;
+  /** Called after each pass except the first, with the sums of this pass and the one before: true ends the training. */
+  stop?(now: Sums, before: Sums): boolean;
+} & Scoring<Given<O>, Row>;
+
+/** The context for a program that reads its files itself. */
+type LoadedContext<Options, State, Row, Own> = Omit<
+  LearningContext<Options, State, Samples, Own>,
+  'rows'
+> & { rows(): Rows<Row, never> };
+
+/** Functions of a program that reads its files itself. */
+export type Loading<Row> = {
+  /**
+   * Returns the rows of a file: plain data, as a list or one by one with `yield`. Each host calls it once, and the
+   * rows are then distributed over the partitions.
+   *
+   * A function with two parameters reads only a share of the file: share `part` (from 0) of `parts`. It is called for
+   * each partition, on the partition's host, and may return rows of any kind.
+   */
+  load(path: string, share: FileShare): Iterable<Row>;
+};
+
+/** Additional fields of a program in the short form, which describe the model that it trains. */
+export type OwnModel = {
+  readonly input: Dataset['kind'];
+  /** Kind of the labels; undefined: the default, classes. */
+  readonly labels: Labelling | undefined;
+  /** True if the rows are shuffled before the training. */
+  readonly shuffle?: boolean | undefined;
+  readonly options: Declarations;
+  readonly passes: number;
+  /** True if the program reads its files itself. */
+  readonly loads: boolean;
+  readonly stop: ((now: Sums, before: Sums) => boolean) | undefined;
+  /** Returns a single-pass variant of the program, in which no push sees another push's changes. */
+  once(): OwnProgram;
+};
+
+type Asked = { readonly passes?: number };
+type State = {
+  readonly own: unknown;
+  readonly sums: ReturnType<typeof openSums>;
+  /** By partition: rows that the program's `load` has returned. */
+  readonly loaded: Map<number, readonly unknown[]>;
+  readonly tables: readonly TableSpec[];
+  readonly increments: ReturnType<typeof openIncrements>;
+  readonly named: ReturnType<typeof openNamedRows>;
+  /** Number of passes that have begun, and sums of the last complete pass. */
+  passes: number;
+  before: Sums | undefined;
+  done: boolean;
+};
+
+export type OwnProgram = Program<Asked, PartitionWork, State> & { readonly model: OwnModel };
+
+/** True if a program was written in a short form. */
+export const isOwn = (program: AnyProgram): program is OwnProgram =>
+  'model' in program && isKind(program.model);
+
+const isKind = (model: unknown): boolean =>
+  typeof model === 'object' && model !== null && 'input' in model && 'labels' in model;
+
+/** The mean loss of a pass, if the program sums up `loss` and `rows`. */
+export function objectiveOf({ loss, rows }: Sums): number | undefined {
+  return loss === undefined || rows === undefined ? loss : loss / rows;
+}
+
+/** Name of a program that declares none: its model is named after the file. */
+export const unnamed = 'program';
+
+type Kind = Pick<OwnModel, 'input' | 'labels' | 'shuffle'>;
+/** A program with its types erased. The runtime still passes it the options and data that it declared. */
+type AnyLearning = Learning<Declarations, unknown, Dataset, unknown> & Partial<Loading<unknown>>;
+
+/** The rows of a partition, read by the program's `load`. */
+function ownRows(
+  load: NonNullable<AnyLearning['load']>,
+  ctx: PushContext<Asked, State>,
+  part: number,
+): Rows<unknown, never> {
+  const { loaded } = ctx.state;
+  const { files = [], loaded: shared } = ctx.data as Samples;
+  const { arena, partitions } = ctx;
+  const read = () =>
+    shared === undefined
+      ? files.flatMap((path) => [...rowsIn(load, path, { part, parts: partitions })])
+      : loadedRows(arena, partsOf(shared, partitions, part));
+  const rows = loaded.get(part) ?? read();
+  loaded.set(part, rows);
+  return { count: rows.length, blocks: [], [Symbol.iterator]: () => rows[Symbol.iterator]() };
+}
+
+/** The context of a program's `reads` and `push`. */
+function ownContext(
+  ctx: PushContext<Asked, State>,
+  load: AnyLearning['load'],
+  partition: number,
+): LearningContext<Asked, unknown, Dataset> {
+  const { own, sums, increments, tables } = ctx.state;
+  return {
+    ...ctx,
+    state: own,
+    sum: (values) => sums.add(partition, values),
+    table: (name) => increments.table(ctx.table(name), tables, name),
+    ...(load !== undefined && { rows: () => ownRows(load, ctx, partition) as never }),
+  };
+}
+
+/** Converts the program's `reads`, which returns row numbers by table, to the form that the runtime calls. */
+function readsOf({ reads, load }: AnyLearning): Pick<OwnProgram, 'reads'> {
+  if (reads === undefined) return {};
+  return {
+    reads(ctx, work) {
+      const own = { ...ownContext(ctx, load, work.partition), prng: ctx.prngAt(work.clock) };
+      return ctx.state.named.declare(ctx, atOnce(reads(own, work), 'reads'));
+    },
+  };
+}
+
+/** Ends the previous pass when the first push of the next one begins: the sums are complete then. */
+function endPass(
+  ctx: PushContext<Asked, State>,
+  { pass, passes }: { readonly pass: number; readonly passes: number },
+  isFirst: boolean,
+  stop: OwnModel['stop'],
+): void {
+  const { state } = ctx;
+  state.passes = pass + 1;
+  if (pass === 0) return;
+  const totals = (of: number) =>
+    totalsOf((table, row) => ctx.table(table).get(row), ctx.partitions, of);
+  const now = totals(pass);
+  const before = state.before ?? (pass > 1 ? totals(pass - 1) : undefined);
+  assert(now !== undefined, 'a pass begins when all have finished the one before');
+  const objective = objectiveOf(now);
+  if (isFirst) {
+    ctx.report({ pass, passes, ...now, ...(objective !== undefined && { objective }) });
+  }
+  state.done = before !== undefined && stop?.(now, before) === true;
+  state.before = now;
+  if (state.done) ctx.end();
+}
+
+/** With this setting for all tables, a run is bulk-synchronous. */
+const fresh = { staleness: 0 };
+
+/**
+ * Tables of a program, with tables for its sums. `isWhole`: a pass is a single clock, and pushes see no changes of
+ * their own pass.
+ */
+function withSums(
+  tables: readonly TableSpec[],
+  partitions: number,
+  isWhole: boolean,
+): readonly TableSpec[] {
+  const own = tables.map((table) => ({ ...(isWhole && fresh), ...table }));
+  const isFresh = own.every(({ staleness }) => staleness === fresh.staleness);
+  return [...own, ...sumsTables(partitions).map((table) => ({ ...table, ...(isFresh && fresh) }))];
+}
+
+function define(kind: Kind, program: object): OwnProgram {
+  const names = ['tables', 'push', 'start', 'stop', 'predict', 'load', 'own', 'reads'];
+  checkFunctions(program, names, 2);
+  const given = program as AnyLearning;
+  const { name = unnamed, options = {}, batch, stop, predict, load } = given;
+  const { passes = stop === undefined ? 10 : 100 } = given;
+  const stepsOf = (setup: Setup<Asked>): number => {
+    const rows = typeof batch === 'function' ? batch(setup) : batch;
+    if (rows === undefined) return 1;
+    return Math.max(1, Math.ceil(countOf(setup.data) / setup.partitions / rows));
+  };
+  const passesOf = ({ options: { passes: asked = passes } }: Setup<Asked>) => asked;
+
+  const allTables = (setup: Setup<Asked>) =>
+    withSums([...given.tables(setup)], setup.partitions, batch === undefined);
+
+  const once = () => define(kind, { ...program, batch: undefined, stop: undefined, passes: 1 });
+  const model = { ...kind, options, passes, stop, loads: load !== undefined, once };
+  return {
+    name,
+    spread: true,
+    model,
+    tables: allTables,
+    clocks: (setup) => passesOf(setup) * stepsOf(setup),
+    passClocks: stepsOf,
+    // No other state is saved: a resumed run gets it from `start`, and from the sums.
+    keeps: () => ({}),
+    ...(given.own !== undefined && { own: given.own }),
+    // A pass begins when all workers have finished the previous one, so that its sums are complete.
+    barrier: (clock, setup) => clock % stepsOf(setup) === 0,
+    deltaBytes: (setup) => deltaBytesOf(allTables(setup)),
+    ...readsOf(given),
+    start(ctx) {
+      const named = openNamedRows();
+      return {
+        own: given.start?.(ctx),
+        sums: openSums(),
+        loaded: new Map(),
+        passes: 0,
+        before: undefined,
+        done: false,
+        tables: allTables(ctx),
+        named,
+        increments: openIncrements(ctx.arena, named.placeOf),
+      };
+    },
+    push(ctx, work) {
+      const { state } = ctx;
+      const { partition, clock } = work;
+      const steps = stepsOf(ctx);
+      const pass = Math.floor(clock / steps);
+      if (!state.done && state.passes <= pass) {
+        endPass(ctx, { pass, passes: passesOf(ctx) }, partition === 0, stop);
+      }
+      if (state.done) return;
+      atOnce<unknown>(given.push(ownContext(ctx, load, partition), work), 'push');
+      state.increments.end();
+      if (clock % steps === steps - 1) state.sums.publish(ctx, partition, pass + 1);
+    },
+    ...(load !== undefined && load.length < 2 && { reader: readerOf(load) }),
+    ...(predict !== undefined && { scorer: scorerOf(predict as never) }),
+  };
+}
+
+/**
+ * Defines a program that learns from samples: rows of numbers with a label each.
+ *
+ *     export const program = defineSamples({
+ *       labels: 'number',
+ *       options: { rate: { default: 0.1, help: 'size of a step' } },
+ *       tables: ({ data }) => [{ name: 'w', rows: 1, columns: data.columns }],
+ *       push(ctx) {
+ *         const w = ctx.table('w').get(0);
+ *         const step = new Float32Array(w.length);
+ *         for (const row of ctx.rows()) row.addTo(step, ctx.options.rate * (row.y - row.dot(w)));
+ *         ctx.table('w').inc(0, step);
+ *       },
+ *       predict: ({ w }, row) => row.dot(w[0]),
+ *     });
+ *
+ * `labels`: 'class' (default): `y` is the index of a class, and `predict` returns such an index, or a score for each
+ * class. 'number': `y` is a number. 'none': labels are not read.
+ *
+ * `shuffle`: true shuffles the rows once across all partitions and hosts. Steps on a `batch` need it for sorted files.
+ */
+export function defineSamples<
+  const O extends Declarations = {},
+  State = undefined,
+  Own extends OwnState = {},
+>(
+  program: Learning<O, State, Samples, SampleRow, Own> & {
+    readonly labels?: Labelling;
+    readonly shuffle?: boolean;
+  },
+): OwnProgram {
+  const { labels, shuffle } = program;
+  return define({ input: 'samples', labels, shuffle }, program);
+}
+
+/** Defines a program that learns from ratings, like `defineSamples`; its rows are `ctx.ratings()`. */
+export function defineRatings<
+  const O extends Declarations = {},
+  State = undefined,
+  Own extends OwnState = {},
+>(program: Learning<O, State, Ratings, RatingRow, Own>): OwnProgram {
+  return define({ input: 'ratings', labels: 'number' }, program);
+}
+
+/** Defines a program that learns from documents, like `defineSamples`; its rows are `ctx.documents()`. */
+export function defineDocuments<
+  const O extends Declarations = {},
+  State = undefined,
+  Own extends OwnState = {},
+>(program: Learning<O, State, Corpus, DocumentRow, Own>): OwnProgram {
+  return define({ input: 'corpus', labels: 'class' }, program);
+}
+
+/**
+ * A program that reads its files itself: `load` returns the rows of a file, and `ctx.rows()` returns the rows of the
+ * push's partition. It can be trained, and evaluates itself.
+ *
+ *     load: (path) => readFileSync(path, 'utf8').split('\n'),
+ */
+export function defineRows<
+  Row,
+  const O extends Declarations = {},
+  State = undefined,
+  Own extends OwnState = {},
+>(
+  program: Omit<Learning<O, State, Samples, Row, Own>, 'batch' | 'predict' | 'push' | 'reads'> &
+    Loading<Row> & {
+      reads?(
+        ctx: Omit<LoadedContext<Given<O>, State, Row, Own>, 'sum' | 'table'>,
+        work: PartitionWork,
+      ): NamedRows;
+      push(ctx: LoadedContext<Given<O>, State, Row, Own>, work: PartitionWork): void;
+    },
+): OwnProgram {
+  return define({ input: 'samples', labels: 'none' }, program);
+}

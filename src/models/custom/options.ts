@@ -1,0 +1,61 @@
+// Options that a user's program declares, in the form of a model's options.
+import { SystemError } from '../../base/errors.ts';
+import { checkOptions } from '../core/check-option.ts';
+import { specsOf, valuesOf, type ModelOptions, type Option } from '../core/options.ts';
+
+type Value = number | string | boolean;
+
+/** An option: its default determines its type, unless it has `integer` or `choices`. */
+export type OptionDeclaration = Partial<Omit<Option<Value>, 'default' | 'help'>> & {
+  readonly default: Value;
+  readonly help: string;
+};
+
+export type Declarations = Readonly<Record<string, OptionDeclaration>>;
+
+type Widened<T> = T extends number ? number : T extends boolean ? boolean : string;
+
+/** Values that a program reads: numbers, strings and booleans. */
+export type ValuesOfDeclared<O extends Declarations> = {
+  readonly [Name in keyof O]: Widened<O[Name]['default']>;
+};
+
+/** The options of a program, as its functions get them. */
+export type Given<O extends Declarations> = ValuesOfDeclared<O> & {
+  readonly passes?: number;
+  readonly tolerance?: number;
+};
+
+function typeOf({ type, choices, default: usual }: OptionDeclaration): Option<Value>['type'] {
+  if (type !== undefined) return type;
+  if (choices !== undefined) return 'choice';
+  return typeof usual === 'string' ? 'text' : typeof usual === 'number' ? 'number' : 'boolean';
+}
+
+/** The declarations as a table of complete options. */
+export function tableOf(declared: Declarations): Readonly<Record<string, Option<Value>>> {
+  const complete = Object.entries(declared).map(
+    ([name, option]) => [name, { ...option, type: typeOf(option) }] as const,
+  );
+  return Object.fromEntries(complete);
+}
+
+const plain = (name: string) => name.replaceAll('-', '').toLowerCase();
+
+/**
+ * The values of all options. `given` may have names as in the program or as on the command line. @throws ERR_CONFIG
+ * for an unknown option, or for a value that violates the option's rule
+ */
+export function readOptions(declared: Declarations, given: ModelOptions): ModelOptions {
+  const table = tableOf(declared);
+  const specs = specsOf(table);
+  const known = Object.entries(given).map(([name, value]) => {
+    const spec = specs.find((each) => plain(each.name) === plain(name));
+    if (spec !== undefined) return [spec.name, value] as const;
+    const names = Object.keys(declared).join(', ') || 'none';
+    throw new SystemError('ERR_CONFIG', `the program has no option "${name}"; it has ${names}`);
+  });
+  const options = Object.fromEntries(known);
+  checkOptions(specs, options);
+  return valuesOf(table, options);
+}

@@ -1,0 +1,100 @@
+// Scores rows with the trained tables of a user's program, by calling its `predict`. One clock, data-parallel;
+// every host scores its own rows.
+//
+//   { tables, options } ─▶ scores: rows × f64      sums: errors, labels, squares, right, known
+import { SystemError } from '../../base/errors.ts';
+import { countOf, type Dataset } from '../../engine/dataset/dataset.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import type { OwnRows, PartitionWork, Program } from '../../engine/program/program.ts';
+import type { Tensor } from '../core/model.ts';
+import { sumsBytes } from '../core/run.ts';
+import { filedRows, rowList, type Row } from './row-list.ts';
+
+/** Trained tables by name, each a list of its rows. */
+export type TrainedTables = Readonly<Record<string, readonly Row[]>>;
+
+export type Scoring<Options, Row> = {
+  /**
+   * Predicts a row with the trained tables: returns a number; for classes a class index, or a score for each
+   * class (the largest wins). With this function the model can predict and be evaluated, also after it was
+   * saved.
+   */
+  predict?(tables: TrainedTables, row: Row, options: Options): number | ArrayLike<number>;
+};
+
+export type ScorerOptions = { readonly tensors: readonly Tensor[]; readonly options: unknown };
+type Score = (tables: TrainedTables, row: unknown, options: unknown) => number | ArrayLike<number>;
+
+/** The program's tables as lists of rows; the ids of users and items are left out. */
+export function tablesOf({ f32, i32 }: Arena, tensors: readonly Tensor[]): TrainedTables {
+  const tables = tensors.flatMap((tensor) => {
+    const { name, shape, at, type } = tensor;
+    const [rows = 0, columns = 0] = shape;
+    if (type === 'U8') return [];
+    if (tensor.files !== undefined) return [[name, filedRows(tensor)] as const];
+    const cells = type === 'I32' ? i32 : f32;
+    const row = (r: number) => cells.subarray(at / 4 + r * columns, at / 4 + (r + 1) * columns);
+    return [[name, rowList(rows, row)] as const];
+  });
+  return Object.fromEntries(tables);
+}
+
+/** Yields each row with its label, for any kind of data. */
+function* rowsWithLabels(
+  data: Dataset,
+  ctx: OwnRows,
+): Generator<readonly [row: { number: number }, y: number]> {
+  if (data.kind === 'ratings') for (const row of ctx.ratings()) yield [row, row.rating];
+  else if (data.kind === 'corpus') for (const row of ctx.documents()) yield [row, row.y];
+  else for (const row of ctx.rows()) yield [row, row.y];
+}
+
+/** Index of the largest score; the first if several are equal, NaN if a score is NaN. */
+function largest(scores: ArrayLike<number>): number {
+  let best = 0;
+  for (let i = 0; i < scores.length; i++) {
+    if (Number.isNaN(scores[i])) return NaN;
+    if (scores[i]! > scores[best]!) best = i;
+  }
+  return best;
+}
+
+function noNumber(row: number, found: unknown): SystemError {
+  const rule = 'predict must return a finite number, or a score for each class';
+  return new SystemError('ERR_PROGRAM', `${rule}, got ${String(found)} for row ${row}`);
+}
+
+/** Index of each sum within a partition's part of `sums`. */
+export const scoreSum = { errors: 0, labels: 1, squares: 2, right: 3, known: 4 } as const;
+
+export function scorerOf(score: Score): Program<ScorerOptions, PartitionWork, TrainedTables> {
+  return {
+    name: 'predictions',
+    spread: true,
+    tables: () => [],
+    clocks: () => 1,
+    buffers: ({ data, partitions }) => [
+      { name: 'scores', bytes: Math.max(1, countOf(data)) * 8 },
+      { name: 'sums', bytes: partitions * sumsBytes },
+    ],
+    start: ({ arena, options }) => tablesOf(arena, options.tensors),
+    push(ctx, { partition }) {
+      const { arena, data, options, state } = ctx;
+      const scores = ctx.buffer('scores') / 8;
+      const sums = [0, 0, 0, 0, 0];
+      for (const [row, y] of rowsWithLabels(data, ctx)) {
+        const found = score(state, row, options.options);
+        const value = typeof found === 'object' ? largest(found) : found;
+        if (!Number.isFinite(value)) throw noNumber(row.number, value);
+        arena.f64[scores + row.number] = value;
+        if (!Number.isFinite(y)) continue;
+        sums[scoreSum.errors]! += (y - value) ** 2;
+        sums[scoreSum.labels]! += y;
+        sums[scoreSum.squares]! += y * y;
+        sums[scoreSum.right]! += y === value ? 1 : 0;
+        sums[scoreSum.known]! += 1;
+      }
+      arena.f64.set(sums, (ctx.buffer('sums') + partition * sumsBytes) / 8);
+    },
+  };
+}

@@ -1,0 +1,130 @@
+// Reads the text that LightGBM's save_model writes: lines `name=values`, first for the model, then for each tree.
+//
+//   tree                         Tree=0
+//   version=v4                   num_leaves=3
+//   max_feature_idx=1            split_feature=0 1          inner nodes from 0 on; a child below 0 is leaf −1 − child
+//   …                            …
+import type { ForeignTree } from '../foreign-trees.ts';
+import type { ColumnInfo } from './categories.ts';
+import type { Described } from './described.ts';
+
+export const linearLeaves = 'its leaves are linear models: train it without linear_tree';
+
+type Lines = ReadonlyMap<string, string>;
+
+const linesOf = (text: string): Lines =>
+  new Map(
+    text.split(/\r?\n/).map((line) => {
+      const at = line.indexOf('=');
+      return at < 0 ? [line, ''] : [line.slice(0, at), line.slice(at + 1)];
+    }),
+  );
+
+function wordsOf(lines: Lines, name: string): readonly string[] {
+  const found = lines.get(name);
+  if (found === undefined) throw new Error(`it has no ${name}`);
+  return found === '' ? [] : found.split(' ');
+}
+
+/** Parses a number as C++ prints it, including `inf`. */
+const parse = (word: string): number => Number(word.replace(/^(-?)inf$/, '$1Infinity'));
+
+function numbersOf(lines: Lines, name: string, count: number): readonly number[] {
+  const numbers = wordsOf(lines, name).map(parse);
+  if (numbers.length !== count || numbers.some(Number.isNaN)) {
+    throw new Error(`${name} must have ${count} numbers, it has ${numbers.length}`);
+  }
+  return numbers;
+}
+
+const numberOf = (lines: Lines, name: string): number => numbersOf(lines, name, 1)[0]!;
+
+/** Indices of the bits that are set. */
+export const bitsOf = (words: readonly number[]): number[] =>
+  words.flatMap((word, i) =>
+    Array.from({ length: 32 }, (_, bit) => bit)
+      .filter((bit) => ((word >>> bit) & 1) === 1)
+      .map((bit) => 32 * i + bit),
+  );
+
+/** LightGBM's kinds of missing values, indexed by bits 2 and 3 of `decision_type`. */
+export const missingTypes = ['None', 'Zero', 'NaN'] as const;
+
+/** Which child missing values go to, and whether zeros count as missing. */
+export function missingWay(
+  missing: (typeof missingTypes)[number],
+  { defaultLeft, threshold }: { readonly defaultLeft: boolean; readonly threshold: number },
+) {
+  // LightGBM replaces missing values by 0 here.
+  if (missing === 'None') return { missingLeft: threshold >= 0 };
+  return { missingLeft: defaultLeft, zeroMissing: missing === 'Zero' };
+}
+
+function treeOf(lines: Lines): ForeignTree<number> {
+  const leaves = numberOf(lines, 'num_leaves');
+  if (Number(lines.get('is_linear') ?? 0) !== 0) throw new Error(linearLeaves);
+  const inner = (name: string) => (leaves < 2 ? [] : numbersOf(lines, name, leaves - 1));
+  const [columns, gains, thresholds] = ['split_feature', 'split_gain', 'threshold'].map(inner);
+  const [ways, left, right] = ['decision_type', 'left_child', 'right_child'].map(inner);
+  // Early LightGBM versions write row counts instead of weights.
+  const kind = lines.has('leaf_weight') ? 'weight' : 'count';
+  const weights = lines.has(`internal_${kind}`) ? inner(`internal_${kind}`) : [];
+  const values = numbersOf(lines, 'leaf_value', leaves);
+  const leafWeights = lines.has(`leaf_${kind}`) ? wordsOf(lines, `leaf_${kind}`).map(parse) : [];
+  const sets = Number(lines.get('num_cat') ?? 0);
+  const bounds = sets === 0 ? [] : numbersOf(lines, 'cat_boundaries', sets + 1);
+  const words = sets === 0 ? [] : numbersOf(lines, 'cat_threshold', bounds.at(-1)!);
+  return {
+    root: leaves < 2 ? -1 : 0,
+    size: 2 * leaves - 1,
+    open(node) {
+      if (node < 0) {
+        const leaf = -1 - node;
+        return { gain: 0, weight: leafWeights[leaf] ?? 0, value: values[leaf] ?? NaN };
+      }
+      const [way = 0, threshold = 0] = [ways![node], thresholds![node]];
+      const common = { column: columns![node]!, children: [left![node]!, right![node]!] as const };
+      const notes = { gain: gains![node]!, weight: weights[node] ?? 0 };
+      if ((way & 1) !== 0) {
+        const set = bitsOf(words.slice(bounds[threshold], bounds[threshold + 1]));
+        return { ...notes, split: { ...common, left: set, missingLeft: false } };
+      }
+      const missing = missingTypes[(way >> 2) & 3] ?? 'None';
+      const missingAs = missingWay(missing, { defaultLeft: (way & 2) !== 0, threshold });
+      return { ...notes, split: { ...common, left: threshold, ...missingAs } };
+    },
+  };
+}
+
+/** `-1:3:1` lists categories, `[0:1]` is a range; `none`: the column is not used. */
+function infoOf(text: string): ColumnInfo {
+  if (text === 'none') return { kind: 'unused' };
+  const numbers = text.replace(/[[\]]/g, '').split(':').map(parse);
+  const largest = numbers.reduce((a, b) => Math.max(a, b));
+  if (!text.startsWith('[')) return { kind: 'category', largest };
+  return { kind: 'number', least: numbers[0]!, largest };
+}
+
+export function readText(text: string): Described<number> {
+  const [head = '', ...parts] = text.split(/^Tree=\d+\s*$/m);
+  const lines = linesOf(head);
+  const end = parts.at(-1) ?? head;
+  if (!/^end of trees/m.test(end)) throw new Error('it ends before "end of trees"');
+  const texts = /^pandas_categorical:(.*)$/m.exec(end)?.[1] ?? 'null';
+  return {
+    objective: lines.get('objective') ?? 'custom',
+    outputs: numberOf(lines, 'num_tree_per_iteration'),
+    features: numberOf(lines, 'max_feature_idx') + 1,
+    names: wordsOf(lines, 'feature_names'),
+    isMean: lines.has('average_output'),
+    columns: wordsOf(lines, 'feature_infos').map(infoOf),
+    texts: JSON.parse(texts) as Described<number>['texts'],
+    trees: parts.map((part, i) => {
+      try {
+        return treeOf(linesOf(part));
+      } catch (cause) {
+        throw new Error(`tree ${i}: ${cause instanceof Error ? cause.message : String(cause)}`);
+      }
+    }),
+  };
+}

@@ -1,0 +1,208 @@
+// The ONNX inputs of a table model: one per column, named after it. The graph converts them to the model's features,
+// following its schema (like src/models/anywhere/rows.ts).
+//
+//   number, date, truth   float32; NaN: missing. Dates are days since 1970-01-01, truth values 0 or 1
+//   date with times       float64: float32 days are 2.8 minutes apart
+//   far from zero         float64: the graph subtracts the column's offset, and then rounds to float32
+//   category              text; "" or an unknown text: missing
+//
+// Weekday, month and hour of a date, and the days between two dates, are computed from the dates.
+//
+// Files may write numbers and dates in many forms, which src/data parses; ONNX cannot.
+import { refuse } from '../../../base/errors.ts';
+import {
+  cellName,
+  ownColumns,
+  type CategoryColumn,
+  type CodeColumn,
+  type FeatureColumn,
+  type NumberColumn,
+  type Part,
+  type Schema,
+} from '../../../engine/dataset/schema.ts';
+import { partOfDate } from './dates.ts';
+import { tensor } from './file.ts';
+import { types, type Graph } from './graph.ts';
+import { listOffsets, type ColumnOffset } from '../../../data/offsets/saved.ts';
+
+export type ColumnFacts = {
+  readonly features: number;
+  readonly scale: number;
+  readonly schema?: Schema;
+  readonly columnOffsets?: readonly ColumnOffset[];
+};
+
+export type Columns = {
+  readonly names: readonly string[];
+  readonly inputs: readonly Uint8Array[];
+  /** Type, categories and unit of each input, for the metadata of the file. */
+  readonly about: readonly Readonly<Record<string, unknown>>[];
+  /** Name of the graph value that holds the feature matrix. */
+  readonly rows: string;
+};
+
+/** A graph value that holds consecutive feature columns, starting at column `at`. */
+type Piece = { readonly at: number; readonly name: string };
+
+/** What the graph knows of its inputs: the numbers that mean missing, and the names of the float64 inputs. */
+type Inputs = { readonly codes: readonly number[]; readonly doubles: ReadonlySet<string> };
+
+/** Converts truth values to 1 and 0. */
+const asNumbers = ({ cast }: Graph, from: string) => cast(from, types.single);
+
+/** True if a column's input is float64, because float32 would lose what the model reads from it. */
+function needsDouble(feature: FeatureColumn, { features }: Schema): boolean {
+  if ('offset' in feature) return true;
+  if (feature.kind !== 'date') return false;
+  const parts = features.flatMap(({ part }) => part ?? []);
+  const derived = parts.filter(
+    (part) => part.column === feature.name || (part.of === 'days' && part.since === feature.name),
+  );
+  const hasTimes = derived.some(({ of }) => of === 'hour') || !Number.isInteger(feature.last ?? 0);
+  return hasTimes && derived.length > 0;
+}
+
+/** A category's index, counted from 1; 0 if it is missing or unknown. */
+const categoryOf = (
+  { node }: Graph,
+  { name, categories }: CategoryColumn | CodeColumn,
+  more: readonly string[] = [],
+): string => {
+  const keys = [...categories, ...more];
+  return node('LabelEncoder', [name], {
+    how: { keys_strings: keys, values_floats: Float32Array.from(keys, (_, i) => i + 1) },
+  });
+};
+
+function numberPieces(
+  graph: Graph,
+  { name, to, offset, mean, missing }: NumberColumn,
+  { codes, doubles }: Inputs,
+): readonly Piece[] {
+  const { node, constant } = graph;
+  const isDouble = doubles.has(name);
+  const shifted = offset === undefined ? name : node('Sub', [name, graph.doubles([offset])]);
+  let value = isDouble ? graph.cast(shifted, types.single) : name;
+  for (const code of codes) {
+    const isCode = node('Equal', [name, isDouble ? graph.doubles([code]) : constant([code])]);
+    value = node('Where', [isCode, constant([NaN]), value]);
+  }
+  if (mean === undefined) return [{ at: to, name: value }];
+  const gap = node('IsNaN', [value]);
+  const filled = { at: to, name: node('Where', [gap, constant([mean]), value]) };
+  return missing === undefined ? [filled] : [filled, { at: missing, name: asNumbers(graph, gap) }];
+}
+
+function categoryPieces(graph: Graph, feature: CategoryColumn): readonly Piece[] {
+  const { to, missing, categories } = feature;
+  const { node, constant } = graph;
+  const own = categoryOf(graph, feature, missing === undefined ? [] : ['']);
+  const signs = (first: number, count: number) => {
+    const numbers = Array.from({ length: count }, (_, i) => first + i);
+    return asNumbers(graph, node('Equal', [own, constant(numbers, [1, count])]));
+  };
+  const pieces = [{ at: to, name: signs(1, categories.length) }];
+  if (missing !== undefined) pieces.push({ at: missing, name: signs(categories.length + 1, 1) });
+  return pieces;
+}
+
+function codePiece(graph: Graph, feature: CodeColumn): Piece {
+  const { node, constant } = graph;
+  const own = categoryOf(graph, feature);
+  const isMissing = node('Equal', [own, constant([0])]);
+  const code = node('Sub', [own, constant([1])]);
+  return { at: feature.to, name: node('Where', [isMissing, constant([NaN]), code]) };
+}
+
+/** @throws ERR_CONFIG for a column whose cells contain several numbers or choices */
+function partPieces(
+  graph: Graph,
+  feature: FeatureColumn,
+  { part: { column, ...part }, doubles }: Pick<Inputs, 'doubles'> & { readonly part: Part },
+): readonly Piece[] {
+  const { node, constant } = graph;
+  const { to: at } = feature;
+  const days = (input: string) => (doubles.has(input) ? input : graph.cast(input, types.double));
+  if (part.of === 'days') {
+    const name = graph.cast(node('Sub', [days(column), days(part.since)]), types.single);
+    return numberPieces(graph, { ...(feature as NumberColumn), name }, { codes: [], doubles });
+  }
+  if (part.of === 'number' || part.of === 'choice') {
+    const rule = `cells of the column "${column}" hold several values, which ONNX cannot split`;
+    refuse(`${rule}: train without it (--drop), or use perpetuum/anywhere`);
+  }
+  const name = partOfDate(graph, days(column), part.of);
+  if (feature.kind !== 'category') return [{ at, name }];
+  const values = constant(
+    feature.categories.map((_, value) => value),
+    [1, feature.categories.length],
+  );
+  return [{ at, name: asNumbers(graph, node('Equal', [name, values])) }];
+}
+
+function piecesOf(graph: Graph, feature: FeatureColumn, inputs: Inputs): readonly Piece[] {
+  if (feature.part !== undefined)
+    return partPieces(graph, feature, { ...inputs, part: feature.part });
+  if (feature.kind === 'category') return categoryPieces(graph, feature);
+  if (feature.kind === 'code') return [codePiece(graph, feature)];
+  if (feature.kind !== 'words') return numberPieces(graph, feature, inputs);
+  const rule = `the column "${feature.name}" has texts, whose words ONNX cannot count`;
+  refuse(`${rule}: train without it (--drop), or use perpetuum/anywhere`);
+}
+
+/** A column that is optional at prediction time gets no input: the graph treats it as missing in every row. */
+function gapPieces({ node, constant }: Graph, feature: FeatureColumn, rows: string): Piece {
+  const mean = 'mean' in feature ? feature.mean : undefined;
+  const none = node('ConstantOfShape', [node('Shape', [rows])]);
+  return { at: feature.to, name: node('Add', [none, constant([mean ?? NaN])]) };
+}
+
+const takes = (feature: FeatureColumn, isDouble: boolean) => ({
+  name: feature.name,
+  type: feature.kind === 'code' ? 'category' : feature.kind,
+  ...(isDouble && { dtype: 'float64' }),
+  ...('categories' in feature && { categories: feature.categories }),
+  ...('form' in feature && feature.form?.unit !== undefined && { unit: feature.form.unit }),
+});
+
+/** A single input with all encoded columns. It is float64 if a column has an offset. */
+export function openMatrix(graph: Graph, facts: Omit<ColumnFacts, 'scale'>): Columns {
+  const [name, offsets] = ['columns', listOffsets(facts)];
+  const input = tensor(name, facts.features, offsets.length > 0 ? 'double' : 'single');
+  const columns = { names: [name], inputs: [input], about: [], rows: name };
+  if (offsets.length === 0) return columns;
+  const row = new Array<number>(facts.features).fill(0);
+  for (const { column, offset } of offsets) row[column] = offset;
+  return {
+    ...columns,
+    rows: graph.cast(graph.node('Sub', [name, graph.doubles(row)]), types.single),
+  };
+}
+
+export function openColumns(graph: Graph, facts: ColumnFacts): Columns {
+  const { scale, schema } = facts;
+  const { node, constant } = graph;
+  const scaled = (rows: string) => (scale === 1 ? rows : node('Mul', [rows, constant([scale])]));
+  if (schema?.named !== true) {
+    const matrix = openMatrix(graph, facts);
+    return { ...matrix, rows: scaled(matrix.rows) };
+  }
+  const given = ownColumns(schema.features).filter((feature) => feature.aside !== true);
+  const codes = (schema.missingValues ?? []).map(Number).filter((code) => !Number.isNaN(code));
+  const doubles = new Set(given.filter((feature) => needsDouble(feature, schema)).map(cellName));
+  const numberType = (name: string) => (doubles.has(name) ? 'double' : 'single');
+  const pieces = schema.features.flatMap((feature) =>
+    feature.aside === true
+      ? [gapPieces(graph, feature, given[0]!.name)]
+      : piecesOf(graph, feature, { codes, doubles }),
+  );
+  const parts = [...pieces].sort((a, b) => a.at - b.at).map(({ name }) => name);
+  return {
+    names: given.map(cellName),
+    inputs: given.map(({ name, kind }) =>
+      tensor(name, 1, kind === 'category' || kind === 'code' ? 'text' : numberType(name)),
+    ),
+    about: given.map((feature) => takes(feature, doubles.has(feature.name))),
+    rows: scaled(node('Concat', parts, { how: { axis: 1 } })),
+  };
+}

@@ -1,0 +1,153 @@
+// Converts a network to ONNX, which most runtimes for models read. It takes rows with the columns of the model's
+// data, and returns probabilities, numbers or codes.
+//
+//   columns ─ Sub ─ Mul ─ Gemm ─ Relu ─ Gemm ─ … ─ Softmax ─ probabilities
+//
+// ONNX has images as [N, channels, height, width]: inputs are transposed to this order, and transposed back before
+// dense layers.
+import { lastItem } from '../../../base/assert.ts';
+import type { Layer } from '../../nets/network.ts';
+import { codeLayer, netIn, numbersOf, type NetFacts } from '../../nets/stored.ts';
+import { tensor, writeFile } from './file.ts';
+import { openGraph, type Graph } from './graph.ts';
+import { describePrediction, writePrediction } from './prediction.ts';
+import { openMatrix } from './columns.ts';
+import { getLabelOffset } from '../../core/label-offset.ts';
+
+export type NetTensor = { readonly shape: readonly number[]; readonly values: Float32Array };
+
+const operatorOf = { relu: 'Relu', tanh: 'Tanh', sigmoid: 'Sigmoid' } as const;
+
+function bend({ node, constant }: Graph, kind: Layer['activation'], from: string): string {
+  if (kind === 'none') return from;
+  if (kind !== 'gelu') return node(operatorOf[kind], [from]);
+  // x σ(1.59577 (x + 0.044715 x³)), as in assembly/nets/layers.ts.
+  const cube = node('Mul', [node('Mul', [from, from]), from]);
+  const inner = node('Add', [from, node('Mul', [cube, constant([0.044715])])]);
+  const share = node('Sigmoid', [node('Mul', [inner, constant([1.5957691216057308])])]);
+  return node('Mul', [from, share]);
+}
+
+/** Output of a layer: as rows, or as images. */
+type Value = { readonly name: string; readonly isImage: boolean };
+
+function asRows({ node, sizes }: Graph, { name, isImage }: Value): string {
+  if (!isImage) return name;
+  const turned = node('Transpose', [name], { how: { perm: [0, 2, 3, 1] } });
+  return node('Reshape', [turned, sizes([0, -1])]);
+}
+
+function asImage({ node, sizes }: Graph, { name, isImage }: Value, { window }: Layer): string {
+  if (isImage) return name;
+  const { width, height, channels } = window!.image;
+  const images = node('Reshape', [name, sizes([0, height, width, channels])]);
+  return node('Transpose', [images], { how: { perm: [0, 3, 1, 2] } });
+}
+
+/** Converts weights from [height, width, channels, units] to [units, channels, height, width]. */
+export function turnWeights(
+  { units, window }: Layer,
+  values: Float32Array | Float64Array,
+): Float32Array {
+  const { across, down, image } = window!;
+  const [places, { channels }] = [across * down, image];
+  const turned = new Float32Array(values.length);
+  for (let k = 0; k < units; k++) {
+    for (let c = 0; c < channels; c++) {
+      for (let t = 0; t < places; t++) {
+        turned[(k * channels + c) * places + t] = values[(t * channels + c) * units + k]!;
+      }
+    }
+  }
+  return turned;
+}
+
+/** Writes a convolution or pooling node. */
+function lookAt(graph: Graph, layer: Layer, image: string, tensors: readonly NetTensor[]): string {
+  const { node, constant } = graph;
+  const { kind, units, window } = layer;
+  const { across, down, stride, left, top, width, height, image: from } = window!;
+  const how = { kernel_shape: [down, across], strides: [stride, stride] };
+  if (kind !== 'conv') return node(kind === 'max' ? 'MaxPool' : 'AveragePool', [image], { how });
+  // Bottom and right padding: just enough for the last window to fit.
+  const below = Math.max(0, (height - 1) * stride + down - from.height - top);
+  const beside = Math.max(0, (width - 1) * stride + across - from.width - left);
+  const [weights, bias] = tensors;
+  const shape = [units, from.channels, down, across];
+  const own = [constant(turnWeights(layer, weights!.values), shape), constant(bias!.values)];
+  return node('Conv', [image, ...own], { how: { ...how, pads: [top, left, below, beside] } });
+}
+
+/** Converts the output of the last layer to a prediction. */
+function finish(graph: Graph, facts: NetFacts, from: string): void {
+  const { node, constant } = graph;
+  const { task, outputs, mean, deviation } = facts;
+  if (task === 'regression') {
+    const sized = node('Mul', [from, constant([deviation])]);
+    const to = 'prediction';
+    const hasOffset = getLabelOffset(facts) !== 0;
+    const number = node('Add', [sized, constant([mean])], hasOffset ? {} : { to });
+    if (hasOffset) writePrediction(graph, facts, { from: number, to });
+  } else if (outputs > 1) node('Softmax', [from], { to: 'probabilities', how: { axis: 1 } });
+  else {
+    const second = node('Sigmoid', [from]);
+    const both = [node('Sub', [constant([1]), second]), second];
+    node('Concat', both, { to: 'probabilities', how: { axis: 1 } });
+  }
+}
+
+type Named = NetFacts & { readonly columnNames: readonly string[] };
+
+/** Writes the nodes of all layers; for an autoencoder only up to its code. */
+function writeLayers(
+  graph: Graph,
+  facts: NetFacts,
+  { find, rows }: { readonly find: (name: string) => NetTensor; readonly rows: string },
+): void {
+  const { node, constant } = graph;
+  const code = facts.task === 'autoencoder' ? codeLayer(facts) : -1;
+  const net = netIn(facts);
+  const centred = node('Sub', [rows, constant(find('means').values)]);
+  const columns = { name: node('Mul', [centred, constant(find('scales').values)]), isImage: false };
+  const made: Value[] = [];
+  for (const [l, number] of numbersOf(net).entries()) {
+    const layer = net.layers[l]!;
+    const { from, plus, activation, window } = layer;
+    const input = made[from] ?? columns;
+    const tensors = number === undefined ? [] : [`weights${number}`, `bias${number}`].map(find);
+    const isImage = window !== undefined;
+    let name = '';
+    if (isImage) name = lookAt(graph, layer, asImage(graph, input, layer), tensors);
+    else {
+      const own = tensors.map(({ values, shape }) => constant(values, shape));
+      name = node('Gemm', [asRows(graph, input), ...own], l === code ? { to: 'code' } : {});
+      if (l === code) return;
+    }
+    if (plus !== undefined) name = node('Add', [name, made[plus]!.name]);
+    made.push({ name: bend(graph, activation, name), isImage });
+  }
+  finish(graph, facts, asRows(graph, lastItem(made)));
+}
+
+export function writeOnnx(
+  facts: Named,
+  find: (name: string) => NetTensor,
+  version: string,
+): Uint8Array {
+  const graph = openGraph();
+  const { inputs, rows } = openMatrix(graph, facts);
+  writeLayers(graph, facts, { find, rows });
+  const { classes, columnNames, task, hidden } = facts;
+  const output = {
+    classification: tensor('probabilities', classes.length),
+    regression: describePrediction(facts, 'prediction'),
+    autoencoder: tensor('code', hidden[codeLayer(facts)] ?? 0),
+  }[task];
+  return writeFile(graph, {
+    name: 'network',
+    version,
+    inputs,
+    outputs: [output],
+    about: { classes, columns: columnNames },
+  });
+}

@@ -1,0 +1,160 @@
+// The columns of the table that an ONNX model takes, as a schema: src/engine/dataset/schema.ts.
+import { SystemError } from '../../../../base/errors.ts';
+import { columnNames, type FeatureColumn, type Schema } from '../../../../engine/dataset/schema.ts';
+import type { Source } from './columns.ts';
+
+/** A column of an input. Columns without a name are known by their position. */
+export type TableColumn = {
+  readonly name: string;
+  readonly isText: boolean;
+  readonly isWhole: boolean;
+};
+
+type Used = {
+  /** The value that replaces missing cells. */
+  fill?: number | undefined;
+  offset?: number | undefined;
+  hasGaps: boolean;
+  codes: ReadonlySet<number>;
+  readonly categories: Set<string>;
+  isNumber: boolean;
+  isCoded: boolean;
+};
+
+export type Columns = {
+  readonly schema: Schema;
+  /** The feature index of a source. With coded categories, all of an input's categories share one feature. */
+  readonly placeOf: (source: Source) => number;
+  /** The index of a category in its column. */
+  readonly codeOf: (input: number, text: string) => number;
+};
+
+const conflict = (name: string) =>
+  new SystemError('ERR_CONFIG', `it reads its column "${name}" in two ways`);
+
+/** Collects what the graph does with each column. */
+function usesOf(
+  table: readonly TableColumn[],
+  sources: Iterable<Source>,
+): readonly (Used | undefined)[] {
+  const uses: (Used | undefined)[] = table.map(() => undefined);
+  for (const source of sources) {
+    if (!('input' in source)) continue;
+    const { input } = source;
+    const name = table[input]?.name || String(input + 1);
+    const used = (uses[input] ??= {
+      hasGaps: false,
+      codes: new Set(),
+      categories: new Set(),
+      isNumber: false,
+      isCoded: false,
+    });
+    if (source.kind === 'gap') used.hasGaps = true;
+    else if (source.kind === 'number') {
+      const codes = new Set(source.codes);
+      const isNew = !used.isNumber;
+      const isOther = used.fill !== source.fill || used.offset !== source.offset;
+      if (!isNew && (isOther || [...codes].join() !== [...used.codes].join())) {
+        throw conflict(name);
+      }
+      [used.isNumber, used.fill, used.offset, used.codes] = [
+        true,
+        source.fill,
+        source.offset,
+        codes,
+      ];
+    } else if (source.kind === 'code') {
+      used.isCoded = true;
+      for (const text of source.categories) used.categories.add(text);
+    } else if (source.text !== undefined) used.categories.add(source.text);
+    if (used.isNumber && used.categories.size > 0) throw conflict(name);
+  }
+  return uses;
+}
+
+/** Numbers that mean missing. They must be the same for all columns, since a schema has only one list. */
+function codesOf(uses: readonly (Used | undefined)[]): readonly string[] {
+  const all = uses.flatMap((used) => (used?.isNumber === true ? [[...used.codes].join()] : []));
+  if (new Set(all).size < 2) return all[0]?.split(',').filter(Boolean) ?? [];
+  throw new SystemError('ERR_CONFIG', 'its columns have different numbers for missing cells');
+}
+
+/** `coded`: true to encode categories as indices, which trees need, instead of one-hot. */
+export function planColumns(
+  table: readonly TableColumn[],
+  sources: Iterable<Source>,
+  coded: boolean,
+): Columns {
+  const uses = usesOf(table, sources);
+  const named = table.every(({ name }) => name !== '');
+  const features: FeatureColumn[] = [];
+  let next = 0;
+  uses.forEach((used, at) => {
+    if (used === undefined) {
+      // Unnamed columns are matched by position, so an unused column still needs a placeholder feature.
+      if (!named) features.push({ kind: 'number', name: '', at, to: next++, mean: 0 });
+      return;
+    }
+    const place = { name: table[at]!.name, at, to: next };
+    const categories = [...used.categories];
+    const isCategory = categories.length > 0;
+    next += isCategory && !coded ? categories.length : 1;
+    const gap = used.hasGaps ? { missing: next++ } : {};
+    if (isCategory) {
+      features.push(
+        coded
+          ? { kind: 'code', ...place, categories }
+          : { kind: 'category', ...place, categories, ...gap },
+      );
+      return;
+    }
+    features.push({
+      kind: 'number',
+      ...place,
+      ...gap,
+      ...(used.offset !== undefined && { offset: used.offset }),
+      ...(used.fill !== undefined && { mean: used.fill }),
+    });
+  });
+  const codes = codesOf(uses);
+  const own = new Map(features.map((feature) => [feature.at, feature]));
+  const codeOf = (input: number, text: string) => {
+    const feature = own.get(input);
+    return feature !== undefined && 'categories' in feature ? feature.categories.indexOf(text) : -1;
+  };
+  const schema: Schema = {
+    named,
+    fields: table.length,
+    features,
+    leftOut: table.flatMap(({ name }, at) => (own.has(at) ? [] : [{ name, at, why: 'asked' }])),
+    label: null,
+    ...(codes.length > 0 && { missingValues: codes }),
+    decimal: '.',
+    dayFirst: true,
+  };
+  return {
+    schema,
+    codeOf,
+    placeOf(source) {
+      const feature = 'input' in source ? own.get(source.input) : undefined;
+      if (feature === undefined || !('input' in source)) return -1;
+      if (source.kind === 'gap') return feature.missing ?? -1;
+      const isOneOf = source.kind === 'category' && !coded;
+      return feature.to + (isOneOf ? codeOf(source.input, source.text ?? '') : 0);
+    },
+  };
+}
+
+/** The column facts that every model trained on samples stores. */
+export const columnFacts = (schema: Schema) => {
+  const names = columnNames(schema);
+  const columns = schema.named ? names : [];
+  return {
+    features: names.length,
+    columnNames: columns,
+    schema,
+    base: 0,
+    scale: 1,
+    storage: 'f32',
+  };
+};

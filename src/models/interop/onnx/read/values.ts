@@ -1,0 +1,86 @@
+// The symbolic values that flow through the graph of a supported model.
+import { SystemError } from '../../../../base/errors.ts';
+import type { Column } from './columns.ts';
+import type { Constant, Operation } from './file.ts';
+
+/**
+ * Probabilities with the scores from which they are computed. `chance`: the sigmoid of each score; `apart`: the same,
+ * divided by their sum.
+ */
+export type Shares = {
+  readonly kind: 'shares';
+  readonly how: 'softmax' | 'chance' | 'apart';
+  readonly scores: readonly Column[];
+};
+
+export type Value =
+  | Constant
+  | { readonly kind: 'columns'; readonly columns: readonly Column[] }
+  | { readonly kind: 'texts'; readonly inputs: readonly number[] }
+  /** A text input mapped to numbers by `codes`; unlisted texts map to 0. */
+  | { readonly kind: 'codes'; readonly input: number; readonly codes: ReadonlyMap<string, number> }
+  /** The differences x − c between the columns and each centre c. */
+  | {
+      readonly kind: 'apart';
+      readonly columns: readonly Column[];
+      readonly centres: readonly (readonly number[])[];
+    }
+  | Shares
+  /** A function of one score. */
+  | {
+      readonly kind: 'number';
+      readonly how: 'exp' | 'softplus' | 'square' | 'size';
+      readonly score: Column;
+    }
+  /** The class with the largest score. */
+  | { readonly kind: 'best'; readonly scores: readonly Column[] }
+  /** The cluster with the smallest distance. */
+  | { readonly kind: 'nearest'; readonly scores: readonly Column[] }
+  | {
+      readonly kind: 'label';
+      readonly classes: readonly string[];
+      readonly scores: readonly Column[];
+    }
+  | { readonly kind: 'shape' };
+
+/** Advice for unsupported operators that are common. */
+const remedies: Readonly<Record<string, string>> = {
+  SVMClassifier: 'fit LinearSVC or LogisticRegression, or train svm here',
+  SVMRegressor: 'fit LinearSVR, or train svr here',
+  TfIdfVectorizer: 'train here, where columns of texts are read as they are: --text COLUMN',
+  StringNormalizer: 'train here, where columns of texts are read as they are: --text COLUMN',
+  TopK: 'train neighbours here',
+};
+
+/** @throws ERR_CONFIG with the name of the unsupported operator */
+export function refuseOperator({ operator, outputs }: Operation, why = 'is not supported'): never {
+  const place = outputs[0] === undefined ? '' : ` (of "${outputs[0]}")`;
+  const usual =
+    'supported: linear models, trees and k-means of scikit-learn, after scalers and encoders';
+  const remedy = remedies[operator] ?? usual;
+  throw new SystemError('ERR_CONFIG', `its operator ${operator}${place} ${why}\n${remedy}`);
+}
+
+export function columnsOf(value: Value | undefined, operation: Operation): readonly Column[] {
+  if (value?.kind === 'columns') return value.columns;
+  if (value?.kind === 'constant' && value.texts.length === 0) {
+    return value.numbers.map((start) => ({ start, terms: new Map() }));
+  }
+  return refuseOperator(operation, 'has an input that is no column of numbers');
+}
+
+/** Returns the outputs of an operator, given its inputs. */
+export type Read = (
+  inputs: readonly (Value | undefined)[],
+  operation: Operation,
+) => readonly Value[];
+
+export const columns = (all: readonly Column[]): readonly Value[] => [
+  { kind: 'columns', columns: all },
+];
+export const isNumbers = (value: Value | undefined): value is Constant =>
+  value?.kind === 'constant' && value.texts.length === 0;
+
+/** Element i of a list. A list of one element is broadcast; `other` is the fallback. */
+export const cell = (list: readonly number[], i: number, other: number) =>
+  list.length === 1 ? list[0]! : (list[i] ?? other);

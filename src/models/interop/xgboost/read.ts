@@ -1,0 +1,207 @@
+// Converts XGBoost's JSON to a model of this library.
+import { SystemError } from '../../../base/errors.ts';
+import {
+  collectTrees,
+  columnFactsOf,
+  neighbour,
+  parseNumbers,
+  rankingFacts,
+  type ForeignTree,
+  type ReadModel,
+} from '../foreign-trees.ts';
+import type { TreesFacts } from '../../trees/stored.ts';
+import {
+  treesIn,
+  type JsonCategories,
+  type JsonModel,
+  type JsonTree,
+  type JsonTrees,
+} from './json.ts';
+
+const links: Readonly<Record<string, TreesFacts['link']>> = {
+  'binary:logistic': 'logistic',
+  'multi:softprob': 'softmax',
+  'multi:softmax': 'softmax',
+  'reg:squarederror': 'sum',
+  'reg:absoluteerror': 'sum',
+  'reg:pseudohubererror': 'sum',
+  'reg:quantileerror': 'sum',
+  'reg:logistic': 'chance',
+  'reg:linear': 'sum',
+  'reg:squaredlogerror': 'sum',
+  'reg:expectileerror': 'sum',
+  'count:poisson': 'exp',
+  'reg:gamma': 'exp',
+  'reg:tweedie': 'exp',
+  'rank:pairwise': 'sum',
+  'rank:ndcg': 'sum',
+  'rank:map': 'sum',
+};
+
+/** Link functions (logit, log), which convert `base_score` to a raw score. */
+const scoreOf: Readonly<Partial<Record<TreesFacts['link'], (base: number) => number>>> = {
+  logistic: (base) => Math.log(base / (1 - base)),
+  chance: (base) => Math.log(base / (1 - base)),
+  exp: Math.log,
+};
+
+/** A tree, and the factor of its leaves' values. */
+type CountedTree = { readonly tree: JsonTree; readonly weight: number };
+
+/** `all`: number of boosting rounds in the file. `kept`: number of rounds up to the best one. */
+type Turns = ReturnType<typeof turnsOf>;
+
+/**
+ * The trees of a model up to its best round, interleaved by output. The file lists them by round, and a round may have
+ * several trees for each output, as in a random forest. @throws Error if outputs have different numbers of trees
+ *
+ *     in the file   a a a b b b │ a a a b b b │ …        here   a b a b a b …
+ */
+function turnsOf(
+  {
+    gbtree_model_param: shape,
+    tree_info: info,
+    trees,
+    iteration_indptr: ends,
+    weight_drop: weights,
+  }: JsonTrees,
+  { outputs, best }: { readonly outputs: number; readonly best: number | undefined },
+) {
+  const each = Math.max(1, Number(shape['num_parallel_tree'] ?? 1)) * outputs;
+  const all = ends === undefined ? Math.ceil(trees.length / each) : ends.length - 1;
+  const kept = best === undefined ? all : Math.min(all, best + 1);
+  const byOutput = Array.from({ length: outputs }, (): CountedTree[] => []);
+  for (const [i, tree] of trees.slice(0, ends?.[kept] ?? kept * each).entries()) {
+    const own = byOutput[info[i] ?? 0];
+    if (own === undefined)
+      throw new Error(
+        `tree ${i} belongs to output ${info[i]}, but the number of outputs is ${outputs}`,
+      );
+    own.push({ tree, weight: weights?.[i] ?? 1 });
+  }
+  const [first = []] = byOutput;
+  if (byOutput.some(({ length }) => length !== first.length)) {
+    throw new Error('its outputs do not have as many trees as each other');
+  }
+  return { trees: first.flatMap((_, turn) => byOutput.map((own) => own[turn]!)), kept, all };
+}
+
+/** Converts a tree, and adds `more` to its leaves. */
+function treeOf({ tree, weight }: CountedTree, more: number): ForeignTree<number> {
+  return {
+    root: 0,
+    size: tree.left_children.length,
+    open(node) {
+      const notes = { gain: tree.loss_changes[node] ?? 0, weight: tree.sum_hessian[node] ?? 0 };
+      const [left = -1, right = -1] = [tree.left_children[node], tree.right_children[node]];
+      const condition = tree.split_conditions[node]!;
+      if (left < 0) return { ...notes, value: weight * condition + more };
+      const column = tree.split_indices[node]!;
+      const missingLeft = Number(tree.default_left[node]) === 1;
+      if (tree.split_type?.[node] !== 1) {
+        const most = neighbour(condition, -1);
+        return { ...notes, split: { column, left: most, missingLeft, children: [left, right] } };
+      }
+      // The categories that XGBoost lists go to the right.
+      const at = tree.categories_nodes.indexOf(node);
+      const [from = 0, size = 0] = [tree.categories_segments[at], tree.categories_sizes[at]];
+      const listed = tree.categories.slice(from, from + size);
+      const children = [right, left] as const;
+      return { ...notes, split: { column, left: listed, missingLeft: !missingLeft, children } };
+    },
+  };
+}
+
+/** Texts of the categories, by column. Files before version 3.1 have only category codes. */
+function textsOf(enc: readonly JsonCategories[]): ReadonlyMap<number, readonly string[]> {
+  const columns = enc.map(({ offsets, values }) => {
+    if (offsets === undefined) return values.map(String);
+    const bytes = Buffer.from(values);
+    return offsets.slice(1).map((end, i) => bytes.toString('utf8', offsets[i], end));
+  });
+  return new Map([...columns.entries()].filter(([, texts]) => texts.length > 0));
+}
+
+const messageOf = (cause: unknown) => (cause instanceof Error ? cause.message : String(cause));
+
+const earlyEnd = (path: string, { kept, all }: Turns) =>
+  `${path}: only the first ${kept} of its ${all} rounds are used: it got no better after them`;
+
+/** The reason why trees of this library cannot represent a model; undefined if they can. */
+function unfitness({ gradient_booster: booster, learner_model_param: own }: JsonModel['learner']) {
+  if (!['gbtree', 'dart'].includes(booster.name)) {
+    return `its booster is ${booster.name}, not gbtree or dart: train a linear model here`;
+  }
+  if (Number(own['num_target'] ?? 1) > 1) {
+    return 'it predicts several numbers of a row: train a model for each';
+  }
+  const [tree] = treesIn(booster).trees;
+  return Number(tree?.tree_param['size_leaf_vector'] ?? 0) > 1
+    ? "its leaves have several numbers: train it with multi_strategy='one_output_per_tree'"
+    : undefined;
+}
+
+/** @throws ERR_DATA for text that is no such model, ERR_CONFIG for an unknown objective */
+export function readXgboost(path: string, text: string): ReadModel {
+  const refuse = (why: string): never => {
+    const rule = `${path} must be a model that XGBoost has written as JSON`;
+    throw new SystemError('ERR_DATA', `${rule}: ${why}`);
+  };
+  // Detect UBJSON: after `{` it has a type marker, where JSON has a quotation mark.
+  if (/^\{[a-zA-Z]/.test(text)) {
+    const convert = "Booster(model_file='model.ubj').save_model('model.json')";
+    return refuse(`it is UBJSON; convert it to JSON in Python: xgboost.${convert}`);
+  }
+  let model: JsonModel;
+  try {
+    model = parseNumbers(text) as JsonModel;
+  } catch (cause) {
+    return refuse(messageOf(cause));
+  }
+  const learner = model?.learner;
+  if (learner?.gradient_booster === undefined) return refuse('it has no "learner"');
+  const { gradient_booster: booster, learner_model_param: parameters } = learner;
+  const unfit = unfitness(learner);
+  if (unfit !== undefined) return refuse(unfit);
+  const link = links[learner.objective.name];
+  if (link === undefined) {
+    const known = Object.keys(links).join(', ');
+    const rule = `${path}: the objective must be one of ${known}, got ${learner.objective.name}`;
+    throw new SystemError('ERR_CONFIG', rule);
+  }
+  const outputs = Math.max(1, Number(parameters['num_class']));
+  const features = Number(parameters['num_feature']);
+  // Newer XGBoost versions write one base score per class.
+  const bases = String(parameters['base_score']).replace(/[[\]]/g, '').split(',').map(Number);
+  const [score = 0, ...others] = bases.map((base) => scoreOf[link]?.(base) ?? base);
+  const classes = link === 'softmax' || link === 'logistic' ? Math.max(2, outputs) : 0;
+  const best = /^\d+$/.exec(learner.attributes?.['best_iteration'] ?? '')?.[0];
+  let turns: Turns;
+  let values: ReadModel['values'];
+  try {
+    turns = turnsOf(treesIn(booster), {
+      outputs,
+      best: best === undefined ? undefined : Number(best),
+    });
+    // Classifiers have no `offset`, so the base score is added to the leaves of the first trees.
+    const first = classes === 0 || (outputs > 1 && others.length === 0) ? [] : [score, ...others];
+    values = collectTrees(turns.trees.map((tree, i) => treeOf(tree, first[i] ?? 0)));
+  } catch (cause) {
+    return refuse(messageOf(cause));
+  }
+  const texts = textsOf(treesIn(booster).cats?.enc ?? []);
+  return {
+    facts: {
+      ...columnFactsOf(features, { names: learner.feature_names ?? [], texts }),
+      task: classes === 0 ? 'regression' : 'classification',
+      link,
+      outputs,
+      classes: Array.from({ length: classes }, (_, k) => String(k)),
+      trees: turns.trees.length,
+      offset: classes === 0 ? score : 0,
+      ...(learner.objective.name.startsWith('rank:') && rankingFacts),
+    },
+    values,
+    notes: turns.kept === turns.all ? [] : [earlyEnd(path, turns)],
+  };
+}

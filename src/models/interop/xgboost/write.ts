@@ -1,0 +1,209 @@
+// Converts a model of this library to XGBoost's JSON. Predictions are the same, except for rounding: XGBoost adds f32
+// numbers in another order.
+import { SystemError } from '../../../base/errors.ts';
+import { listOffsets, type WithOffsets } from '../../../data/offsets/saved.ts';
+import { floatsIn, type TreeValues } from '../../trees/one-row.ts';
+import { categoriesIn, treesIn, type Nodes } from '../../trees/nodes.ts';
+import type { TreesFacts } from '../../trees/stored.ts';
+import { neighbour } from '../foreign-trees.ts';
+import type { JsonModel, JsonTree } from './json.ts';
+import { f32Max } from '../../../base/floats.ts';
+import { getLabelOffset } from '../../core/label-offset.ts';
+
+type Facts = TreesFacts &
+  WithOffsets & {
+    readonly task?: string;
+    readonly columnNames: readonly string[];
+  };
+type Values = TreeValues & { readonly notes: Float32Array };
+
+const noParent = 2_147_483_647;
+
+/** Rounds to the fewest digits that identify any f32. */
+const short = (x: number) => Number(Math.fround(x).toPrecision(9));
+
+/** The largest f32 up to x. Rounding a threshold up would move the rows that have that value. */
+function roundDown(x: number): number {
+  const nearest = Math.fround(x);
+  return nearest > x ? neighbour(nearest, -1) : nearest;
+}
+
+/**
+ * The categories that go left. XGBoost needs at least one category: an empty set gets a category that does not occur.
+ */
+function categoriesOf(tree: Nodes, node: number): readonly number[] {
+  const set = tree.set(node);
+  const listed = categoriesIn(set);
+  return listed.length > 0 ? listed : [32 * set.length];
+}
+
+function writeTree(
+  tree: Nodes,
+  notes: Float32Array,
+  {
+    id,
+    features,
+    share,
+    offsets,
+  }: Readonly<Record<'id' | 'features' | 'share', number>> & {
+    readonly offsets: ReadonlyMap<number, number>;
+  },
+): JsonTree {
+  const isLeaf = (node: number) => tree.column(node) < 0;
+  const isSet = (node: number) => Number(!isLeaf(node) && tree.has(node, 'category'));
+  const parents = new Array<number>(tree.nodes).fill(noParent);
+  // The nodes in the file's order. XGBoost sends listed categories right, this library sends them left, and XGBoost
+  // takes the node after the left child for the right one. So the children of such a split change places.
+  const all = Array.from({ length: tree.nodes }, (_, node) => node);
+  for (let node = 0; node < tree.nodes; node++) {
+    const child = tree.child(node);
+    if (isSet(node) === 1) [all[child], all[child + 1]] = [child + 1, child];
+  }
+  all.forEach((node, position) => {
+    if (!isLeaf(node)) parents.fill(position, tree.child(node), tree.child(node) + 2);
+  });
+  if (all.some((node) => !isLeaf(node) && tree.has(node, 'zeroMissing'))) {
+    const rule = 'the model treats 0 as missing, which an XGBoost model file cannot express';
+    throw new SystemError('ERR_CONFIG', `${rule}: predict with perpetuum instead`);
+  }
+  const sets = all.flatMap((node, position) => (isSet(node) === 1 ? [position] : []));
+  const right = sets.map((position) => categoriesOf(tree, all[position]!));
+  const childOf = (node: number, side: number) => (isLeaf(node) ? -1 : tree.child(node) + side);
+  const condition = (node: number) => {
+    if (isSet(node)) return 0;
+    const value = tree.value(node);
+    if (isLeaf(node)) return short(share * value);
+    // An infinite threshold sends only missing values right. It is written as the largest f32.
+    const threshold = roundDown(value + (offsets.get(tree.column(node)) ?? 0));
+    return threshold < f32Max ? Math.min(short(neighbour(threshold, 1)), f32Max) : f32Max;
+  };
+  let from = 0;
+  const segments = right.map(({ length }) => (from += length) - length);
+  return {
+    left_children: all.map((node) => childOf(node, 0)),
+    right_children: all.map((node) => childOf(node, 1)),
+    parents,
+    split_indices: all.map((node) => Math.max(0, tree.column(node))),
+    split_conditions: all.map(condition),
+    split_type: all.map(isSet),
+    default_left: all.map((node) =>
+      isLeaf(node) ? 0 : Number(tree.has(node, 'missingLeft')) ^ isSet(node),
+    ),
+    loss_changes: all.map((node) => short(notes[2 * node]!)),
+    sum_hessian: all.map((node) => short(notes[2 * node + 1]!)),
+    base_weights: all.map((node) => (isLeaf(node) ? condition(node) : 0)),
+    categories: right.flat(),
+    categories_nodes: sets,
+    categories_segments: segments,
+    categories_sizes: right.map(({ length }) => length),
+    id,
+    tree_param: {
+      num_deleted: '0',
+      num_feature: String(features),
+      num_nodes: String(tree.nodes),
+      size_leaf_vector: '0',
+    },
+  };
+}
+
+/**
+ * A tree of one leaf, for the label offset. XGBoost adds the trees to `base_score` in f32, so an offset there would
+ * round away every leaf. As the last tree it costs a single rounding.
+ */
+function writeConstantTree(value: number, place: Readonly<Record<'id' | 'features', number>>) {
+  const nodes = Int32Array.of(-1, 0, 0, 0);
+  floatsIn(nodes)[1] = value;
+  const [leaf] = treesIn({ nodes, starts: Int32Array.of(0, 0, 1, 0), words: new Int32Array(0) }, 1);
+  return writeTree(leaf!, Float32Array.of(0, 1), { ...place, share: 1, offsets: new Map() });
+}
+
+type Objective = { readonly name: string } & Readonly<Record<string, unknown>>;
+
+const plain = { reg_loss_param: { scale_pos_weight: '1' } };
+const steps = { poisson_regression_param: { max_delta_step: '7E-1' } };
+const pairs = { lambda_rank_param: { fix_list_weight: '0', num_pairsample: '1' } };
+const numbers: Objective = { name: 'reg:squarederror', ...plain };
+
+/** XGBoost's objectives, each with the function that converts a raw score to `base_score`. */
+const objectives: Readonly<
+  Partial<Record<TreesFacts['link'], readonly [Objective, (score: number) => number]>>
+> = {
+  logistic: [{ name: 'binary:logistic', ...plain }, () => 0.5],
+  softmax: [{ name: 'multi:softprob' }, () => 0.5],
+  sum: [numbers, Number],
+  quantile: [numbers, Number],
+  votes: [numbers, Number],
+  exp: [{ name: 'count:poisson', ...steps }, Math.exp],
+  chance: [{ name: 'reg:logistic', ...plain }, (score) => 1 / (1 + Math.exp(-score))],
+};
+
+function objectiveOf({ link, task, outputs }: Facts): readonly [Objective, (x: number) => number] {
+  if (task === 'ranking') return [{ name: 'rank:pairwise', ...pairs }, Number];
+  const found = objectives[link];
+  if (found === undefined) {
+    const rule = 'XGBoost has no objective with the link function of this model';
+    throw new SystemError('ERR_CONFIG', `${rule}: predict with perpetuum instead`);
+  }
+  const classes = { softmax_multiclass_param: { num_class: String(outputs) } };
+  return link === 'softmax' ? [{ ...found[0], ...classes }, found[1]] : found;
+}
+
+/** XGBoost reads the numbers in these lists as floats only if they have an exponent, as in 1e+0. */
+const lists = ['base_weights', 'loss_changes', 'split_conditions', 'sum_hessian'];
+
+function textOf(model: JsonModel): string {
+  const text = JSON.stringify(model, (key, value: unknown) => {
+    if (!lists.includes(key)) return value;
+    return (value as readonly number[]).map((x) => x.toExponential()).join();
+  });
+  // The pattern can match only a JSON key, because quotation marks inside strings are escaped.
+  return text.replace(new RegExp(`"(${lists.join('|')})":"([^"]*)"`, 'g'), '"$1":[$2]');
+}
+
+/** @throws ERR_CONFIG for a random forest that predicts classes: its trees vote */
+export function writeXgboost(facts: Facts, values: Values): string {
+  const { trees, outputs, link, offset, classes, features, columnNames, schema } = facts;
+  const isNumber = classes.length === 0;
+  if (link === 'votes' && !isNumber) {
+    const rule = 'a random forest of classes votes, which models of XGBoost do not';
+    throw new SystemError('ERR_CONFIG', `${rule}: train boosting`);
+  }
+  const share = link === 'votes' ? 1 / trees : 1;
+  const isCode = new Set(schema?.features.flatMap(({ kind, to }) => (kind === 'code' ? [to] : [])));
+  const types = columnNames.map((_, column) => (isCode.has(column) ? 'c' : 'float'));
+  const offsets = new Map(listOffsets(facts).map((own) => [own.column, own.offset]));
+  const [objective, first] = objectiveOf(facts);
+  const written = treesIn(values, trees).map((tree, id) => {
+    const notes = values.notes.subarray(2 * values.starts[2 * id]!);
+    return writeTree(tree, notes, { id, features, share, offsets });
+  });
+  const labelOffset = getLabelOffset(facts);
+  if (labelOffset !== 0) written.push(writeConstantTree(labelOffset, { id: trees, features }));
+  return textOf({
+    learner: {
+      attributes: {},
+      feature_names: columnNames,
+      feature_types: types,
+      gradient_booster: {
+        model: {
+          gbtree_model_param: {
+            num_parallel_tree: '1',
+            num_trees: String(written.length),
+            size_leaf_vector: '0',
+          },
+          tree_info: written.map((_, tree) => tree % outputs),
+          trees: written,
+        },
+        name: 'gbtree',
+      },
+      learner_model_param: {
+        base_score: String(short(first(offset))),
+        num_feature: String(features),
+        num_class: String(outputs > 1 ? outputs : 0),
+        num_target: '1',
+      },
+      objective,
+    },
+    version: [1, 7, 4],
+  });
+}

@@ -1,0 +1,189 @@
+// The problems of a model with a margin, the scheduler's side: their weights and their duality gaps.
+//
+//   primal   Σ φ(y − z) + l2/2 ‖w‖² at the weights as they are saved, in f32
+//   dual     Σ (βy − ε|β| − Dβ²/2) − ‖Σ βx‖²/2 l2, with Σ β = 0 if there is an intercept: to get there, the
+//            positive or the negative duals, whichever weigh more, are scaled down
+import { balance, ranges } from '../../../../engine/scheduler/rotation.ts';
+import {
+  cell,
+  lineOf,
+  part,
+  partOf,
+  results,
+  shapeOf,
+  sumCell,
+  weightsOf,
+  type Phase,
+  type Phases,
+  type Scheduler,
+} from './layout.ts';
+
+export type Problem = {
+  readonly number: number;
+  /** The best primal and dual values so far, and the number of misclassified rows at the best primal. */
+  primal: number;
+  dual: number;
+  wrong: number;
+  /** The gap is measured again at pass `nextPass`, or once a pass's estimate of it is at most `enough`. */
+  nextPass: number;
+  enough: number;
+};
+
+export const openProblem = (number: number): Problem => ({
+  number,
+  primal: Infinity,
+  dual: -Infinity,
+  wrong: 0,
+  nextPass: 4,
+  enough: Infinity,
+});
+
+/** A phase for all units of some problems, each on a worker of the host that has its rows. */
+export function* everyUnit(
+  ctx: Scheduler,
+  problems: readonly number[],
+  phase: Phase,
+): Phases<void> {
+  const { partitions, workers, hosts, arena } = ctx;
+  const unitsIn = (first: number, last: number) =>
+    problems.flatMap((problem) =>
+      Array.from({ length: last - first }, (_, i) => problem * partitions + first + i),
+    );
+  if (hosts.length > 1) {
+    const shares = ranges(partitions, workers).map(({ first, last }) => unitsIn(first, last));
+    yield shares.map((units) => ({ ...phase, units }));
+    return;
+  }
+  const units = unitsIn(0, partitions);
+  // The assignment of work to threads does not change the result.
+  const cost = (unit: number) => arena.f64[lineOf(ctx, unit) / 8 + cell.kept]! || 1;
+  const shares = balance(units, Math.min(workers, units.length), cost);
+  yield shares.map((own) => ({ ...phase, units: own }));
+}
+
+export const penaltyFactor = (ctx: Scheduler): number => ctx.options.lambda * shapeOf(ctx).n;
+
+/** Duality gap that the last pass of a problem measured. */
+export const metBy = (ctx: Scheduler, { number }: Problem): number =>
+  sumCell(ctx, number, cell.met);
+
+export const passesOf = (ctx: Scheduler, { number }: Problem): number =>
+  ctx.arena.f64[lineOf(ctx, number * ctx.partitions) / 8 + cell.passes]!;
+
+/** The dual value without rescaling. Crammer–Singer subtracts the duals' imbalance times the largest intercept. */
+function freeDual(ctx: Scheduler, { number }: Problem, squares: number): number {
+  const { arena, options, partitions } = ctx;
+  const { together, cells, K, length } = shapeOf(ctx);
+  const value =
+    sumCell(ctx, number, cell.up + part.value) -
+    sumCell(ctx, number, cell.up + part.squares) +
+    sumCell(ctx, number, cell.down + part.value) -
+    sumCell(ctx, number, cell.down + part.squares);
+  if (!together || !options.intercept) return value - squares;
+  let [off, largest] = [0, 1];
+  const intercepts = ctx.buffer('point') / 8 + length - cells;
+  for (let k = 0; k < K; k++) {
+    let sum = 0;
+    for (let p = 0; p < partitions; p++) sum += arena.f64[ctx.buffer('off') / 8 + p * cells + k]!;
+    off += Math.abs(sum);
+    largest = Math.max(largest, Math.abs(arena.f64[intercepts + k]!));
+  }
+  return value - squares - off * largest;
+}
+
+/** The dual value with the duals of one sign scaled down until all sum to 0. */
+function balancedDual(ctx: Scheduler, problem: Problem, side: number): number {
+  const { kernels, partitions } = ctx;
+  const { d, length } = shapeOf(ctx);
+  const { number } = problem;
+  const l2 = penaltyFactor(ctx);
+  const w = weightsOf(ctx, shapeOf(ctx), number);
+  const e = partOf(ctx, shapeOf(ctx), number * partitions);
+  kernels.f64_sum_parts(length, partitions, e, e);
+  const of = (sign: 'up' | 'down', index: number) => sumCell(ctx, number, cell[sign] + index);
+  const [own, other] = side > 0 ? (['up', 'down'] as const) : (['down', 'up'] as const);
+  const share = Math.abs(of(other, part.mass) / of(own, part.mass));
+  const less = 1 - share;
+  const squares =
+    l2 * kernels.f64_dot(d, w, w) -
+    2 * less * kernels.f64_dot(d, w, e) +
+    (less ** 2 / l2) * kernels.f64_dot(d, e, e);
+  const value = (sign: 'up' | 'down', s: number) =>
+    s * of(sign, part.value) - s ** 2 * of(sign, part.squares);
+  return value(other, 1) + value(own, share) - squares / 2;
+}
+
+/** Shares a problem's weights with the workers, rounded to f32 as they will be saved. */
+export function showRounded(ctx: Scheduler, number: number): void {
+  const shape = shapeOf(ctx);
+  const { length, bytes } = shape;
+  const point = ctx.buffer('point') + number * bytes;
+  ctx.kernels.weights_round(length, weightsOf(ctx, shape, number), point);
+  ctx.share('point', number * bytes, bytes);
+}
+
+/**
+ * Measures problems, and keeps the weights that are the best so far.
+ *
+ *   of duals   the problems' weights match the duals, so they give both the primal and the dual value
+ *   others     the problems' weights do not match the duals, so they give only the primal value
+ *   shown      the weights already in `point` give the primal value, the problems' weights the dual value
+ */
+export function* measure(
+  ctx: Scheduler,
+  problems: readonly Problem[],
+  weights: 'of duals' | 'others' | 'shown' = 'of duals',
+): Phases<void> {
+  const { kernels, options } = ctx;
+  const shape = shapeOf(ctx);
+  const { d, K, cells, bytes, width, together } = shape;
+  const sides = new Array<number>(shape.problems).fill(0);
+  for (const { number } of problems) {
+    if (weights !== 'shown') showRounded(ctx, number);
+    if (options.intercept && !together) sides[number] = Math.sign(sumCell(ctx, number, cell.sum));
+  }
+  const numbers = problems.map(({ number }) => number);
+  yield* everyUnit(ctx, numbers, { kind: 'measure', sides });
+  const l2 = penaltyFactor(ctx);
+  for (const problem of problems) {
+    const { number } = problem;
+    const point = ctx.buffer('point') + number * bytes;
+    const w = weightsOf(ctx, shape, number);
+    const side = sides[number]!;
+    const free = () => freeDual(ctx, problem, (l2 / 2) * kernels.f64_dot(d * cells, w, w));
+    const dual = side === 0 ? free() : balancedDual(ctx, problem, side);
+    if (weights !== 'others') problem.dual = Math.max(problem.dual, dual);
+    const primal =
+      sumCell(ctx, number, cell.loss) + (l2 / 2) * kernels.f64_dot(d * cells, point, point);
+    if (!(primal < problem.primal)) continue;
+    problem.primal = primal;
+    problem.wrong = sumCell(ctx, number, cell.wrong);
+    const out = ctx.buffer('out') + (together ? 0 : number * 4);
+    kernels.weights_narrow(d + 1, together ? K : 1, cells * 8, point, width * 4, out);
+  }
+}
+
+/**
+ * The gap at which a problem may end: tolerance × (its objective + the mean objective of all problems) / 2.
+ * The total gap then still meets the tolerance. A rare class has a small objective; the mean keeps its problem from
+ * being solved more exactly than needed.
+ */
+export function allowedGap(problems: readonly Problem[], tolerance: number) {
+  const mean = problems.reduce((sum, { primal }) => sum + primal, 0) / problems.length;
+  return ({ primal }: Problem): number => (tolerance * (primal + mean)) / 2;
+}
+
+/** Stores and shares the results: the weights and their objective. */
+export function conclude(ctx: Scheduler, problems: readonly Problem[], passes: number): void {
+  const { n, d, width } = shapeOf(ctx);
+  const sum = (name: 'primal' | 'dual' | 'wrong') =>
+    problems.reduce((all, problem) => all + problem[name], 0);
+  const primal = sum('primal');
+  results.write(ctx, {
+    objective: primal / n,
+    gap: primal > 0 ? Math.max(0, primal - sum('dual')) / primal : 0,
+    passes,
+    wrong: sum('wrong'),
+  });
+  ctx.share('out', 0, (d + 1) * width * 4);
+}

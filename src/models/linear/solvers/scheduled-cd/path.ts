@@ -1,0 +1,130 @@
+// A whole run of coordinate descent by phases: it measures columns and rows, sets the values of λ, and solves for one
+// after the other, each from the solution of the previous one.
+import { assert } from '../../../../base/assert.ts';
+import type { FirstWeights } from '../../../core/begin.ts';
+import { lambdasOf as valuesOf } from '../../shared/lambdas.ts';
+import { certify } from './certificate.ts';
+import type { Flow } from './flow.ts';
+import { cell, isWeighted, path, results, traceRowsMax } from './layout.ts';
+import { ask, openProblem, rowsOf, sumCell, type Problem, type Scheduler } from './scheduler.ts';
+import { openSolve, solveAt, type Solve } from './solve.ts';
+import type { PhaseWork } from './phase.ts';
+
+/** Adds up the partitions' sums of each variable into `out`. */
+function foldSums({ ctx, shape }: Problem, out: string): void {
+  const x = ctx.buffer('gradients');
+  ctx.kernels.phase_gradient(shape.variables, ctx.partitions, 0, x, 0, 0, ctx.buffer(out));
+}
+
+/** Sets the weight of a row of each class. `sum`: the sum of the targets, which are ±1. */
+function weighClasses(problem: Problem, sum: number): void {
+  const { ctx } = problem;
+  const { classWeights, loss } = ctx.options;
+  const n = rowsOf(problem);
+  const counts = [(n - sum) / 2, (n + sum) / 2] as const;
+  const balanced = classWeights === 'balanced' && loss === 'logistic';
+  const weights = balanced ? counts.map((count) => n / (2 * count)) : classWeights;
+  if (weights === 'balanced') return;
+  ctx.arena.f64.set(weights, ctx.buffer('classWeights') / 8);
+  ctx.share('classWeights', 0, 16);
+  if (!isWeighted(ctx.options)) return;
+  problem.rowWeight = counts.reduce((all, count, k) => all + count * (weights[k] ?? 1), 0) / n;
+}
+
+/** Measures the mean and the scale of each column, and the curvature along each variable. */
+function* measureColumns(problem: Problem): Flow<PhaseWork> {
+  const { ctx, means, inverses, curvatures, shape } = problem;
+  const { loss, intercept, standardize } = ctx.options;
+  const weighted = isWeighted(ctx.options);
+  assert(!(standardize && weighted), 'no model scales columns and weighs classes');
+  const n = rowsOf(problem);
+  yield* ask(problem, { kind: 'start' });
+  if (intercept) {
+    foldSums(problem, 'means');
+    means.forEach((sum, j) => (means[j] = sum / n));
+    if (loss === 'square') problem.mean = sumCell(problem, cell.slopes) / n;
+  }
+  weighClasses(problem, sumCell(problem, cell.slopes));
+  ctx.share('means', 0, shape.variables * 8);
+  yield* ask(problem, { kind: 'squares', mean: problem.mean });
+  foldSums(problem, 'curvatures');
+  const bound = loss === 'square' ? 1 : 0.25;
+  curvatures.forEach((squares, j) => {
+    const scaled = standardize && squares > 0;
+    if (scaled) inverses[j] = 1 / Math.sqrt(squares / n);
+    curvatures[j] = bound * (scaled ? 1 : squares / n);
+  });
+}
+
+/** Returns the values of λ, the largest first. If no λ is given, they follow from the gradient at w = 0. */
+function* lambdasOf(problem: Problem): Flow<PhaseWork, Float64Array> {
+  const { ctx, shape } = problem;
+  const { alpha, lambda } = ctx.options;
+  if (lambda !== undefined) return Float64Array.of(lambda);
+  yield* certify(problem);
+  const at = ctx.buffer('gradient') / 8;
+  const gradient = ctx.arena.f64.subarray(at, at + shape.variables);
+  const most = gradient.reduce((max, g) => Math.max(max, Math.abs(g)), 0) / rowsOf(problem);
+  // If no column varies, every λ has the same solution.
+  return valuesOf(ctx.options, most / alpha || 1);
+}
+
+/** Starts from the weights of a trained model instead of 0. */
+function* beginAt(solve: Solve, { weights, intercept }: FirstWeights): Flow<PhaseWork> {
+  const { problem } = solve;
+  const { ctx, shape, means, inverses, curvatures } = problem;
+  const { f32, f64 } = ctx.arena;
+  // Tolerances are a share of the objective at w = 0.
+  solve.start = (yield* certify(problem)).objective;
+  const out = ctx.buffer('out');
+  let centring = 0;
+  for (let j = 0; j < shape.variables; j++) {
+    const own = curvatures[j]! > 0 ? f32[weights / 4 + j]! : 0;
+    f64[out / 8 + j] = own;
+    problem.weights[j] = own / inverses[j]!;
+    centring += own * means[j]!;
+  }
+  problem.offset = intercept > 0 && ctx.options.intercept ? f32[intercept / 4]! : -centring;
+  ctx.share('out', 0, shape.variables * 8);
+  yield* ask(problem, { kind: 'begin' });
+}
+
+/** Writes the run's results. The solution of the last λ becomes the model. */
+function finish({ problem, counts, correlations, ...solve }: Solve, lambdas: number): void {
+  const { ctx, shape } = problem;
+  results.write(ctx, {
+    ...counts,
+    objective: solve.best,
+    gap: solve.best - solve.dual,
+    diverged: Number(solve.diverged),
+    correlated: correlations?.strong ?? 0,
+    start: solve.start,
+    nonzeros: solve.nonzeros,
+    values: lambdas,
+    rows: Math.min(counts.certificates, traceRowsMax),
+  });
+  ctx.share('out', 0, (shape.variables + 1) * 8);
+  ctx.share('coefficients', 0, (shape.variables + 1) * 4);
+}
+
+export function* solvePhases(ctx: Scheduler): Flow<PhaseWork> {
+  const problem = openProblem(ctx);
+  yield* measureColumns(problem);
+  const lambdas = yield* lambdasOf(problem);
+  const solve = openSolve(problem);
+  const { from, path: values } = ctx.options;
+  if (from !== undefined && values === 0) yield* beginAt(solve, from);
+  let solved = 0;
+  for (const lambda of lambdas) {
+    yield* solveAt(solve, lambda);
+    const { best: objective, nonzeros } = solve;
+    const gap = objective - solve.dual;
+    path.write(ctx, { lambda, objective, gap, nonzeros }, solved);
+    solved += 1;
+    if (solve.diverged || (solved < lambdas.length && ctx.ending)) break;
+    if (lambdas.length > 1) {
+      ctx.report({ value: solved, values: lambdas.length, lambda, objective, gap, nonzeros });
+    }
+  }
+  finish(solve, solved);
+}

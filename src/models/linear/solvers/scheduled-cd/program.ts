@@ -1,0 +1,53 @@
+// Parallel coordinate descent on a schedule (STRADS's lasso and logistic regression), the program behind --updates
+// independent.
+//
+//   min_w,b (1/n) Σ_i f(x_i·w + b) + λ (α ‖w‖₁ + (1 − α)/2 ‖w‖²)               (b is not penalized)
+//
+//   schedule   chooses a phase: variables that are worth an update, and whose columns hardly correlate
+//   push       applies the changes Δ of the phases that have ended; z_p[j] = Σ x_ij f'(z_i) over the worker's rows
+//   pull       adds up the z_p in partition order; each variable is updated on its own (solve.ts)
+//
+// The updates of one phase do not see each other, nor the updates of the phases in flight before it. Without the
+// schedule's filter such updates diverge on correlated columns (Bradley et al. 2011).
+import { assert } from '../../../../base/assert.ts';
+import { defineProgram } from '../../../../engine/program/program.ts';
+import { columnsScratchBytes } from '../../shared/columns.ts';
+import { pairOf } from './audit.ts';
+import { flowing } from './flow.ts';
+import { phasesBuffers, type PhasesOptions } from './layout.ts';
+import type { PhasesSchedule } from './scheduler.ts';
+import { solvePhases } from './path.ts';
+import { pushPhase, type PhasesState } from './worker.ts';
+import type { PhaseWork } from './phase.ts';
+
+export const linearPhases = defineProgram<
+  PhasesOptions,
+  PhaseWork,
+  PhasesState,
+  PhasesSchedule,
+  void
+>({
+  name: 'linear-phases',
+  endsEarly: true,
+  tables({ options: { alpha, lambda } }) {
+    const isPenalized = lambda === undefined ? alpha > 0 : lambda > 0;
+    assert(isPenalized, 'without a penalty there is nothing to certify');
+    return [];
+  },
+  buffers: phasesBuffers,
+  scratchBytes: () => columnsScratchBytes,
+  deltaBytes: () => 0,
+  start: () => ({ parts: new Map() }),
+  push: pushPhase,
+  pipeline: ({ options }) => options.pipeline,
+  conflict(ctx, j, k) {
+    const { threshold } = ctx.options.schedule;
+    if (threshold >= 1) return undefined;
+    const correlation = ctx.state.audited?.get(pairOf(j, k));
+    if (correlation === undefined) return 'nobody has measured how their columns correlate';
+    // The filter adds up in another order, so its correlations differ in the last digits.
+    if (Math.abs(correlation) < threshold + 1e-9) return undefined;
+    return `their columns correlate by ${correlation.toFixed(3)}, the limit is ${threshold}`;
+  },
+  ...flowing<PhasesOptions, PhaseWork, PhasesSchedule>(solvePhases),
+});

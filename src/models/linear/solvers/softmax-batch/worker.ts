@@ -1,0 +1,264 @@
+// The workers' side of mlr's batch solver: each phase over one partition of the rows. The formulas stand above the
+// kernels in assembly/models/: softmax-dual.ts and softmax-certificate.ts for the ascent, softmax64.ts for the descent.
+import type { Samples } from '../../../../engine/dataset/dataset.ts';
+import type { Context, PushContext } from '../../../../engine/program/program.ts';
+import { openRowReader, visitRows, type RowReader } from '../../../../engine/dataset/rows/blocks.ts';
+import { carryOut } from '../../../core/parallel/phases.ts';
+import { partitionRows, storageCode, unpackBytes, weightsAt } from '../../../core/parallel/rows.ts';
+import {
+  balanceBytes,
+  batchShape,
+  cell,
+  correlationsBytes,
+  correlatedStep,
+  correlationsOf,
+  momentBytes,
+  wideBytes,
+  type MlrBatchOptions,
+  type MlrBatchWork,
+  type RoundPlan,
+} from './layout.ts';
+import { call } from '../../../core/parallel/call.ts';
+import { clearPart, sumsLine } from '../../shared/sums.ts';
+import type { MlrShape } from '../../mlr/shape.ts';
+
+export type BatchState = {
+  readonly data: Samples;
+  readonly shape: MlrShape;
+  readonly rows: RowReader;
+  /** Address of the kernels' work space. */
+  readonly work: number;
+  /** Address of a round's local copy of the table `state`: 3 rows. */
+  readonly local: number;
+};
+type Push = PushContext<MlrBatchOptions, BatchState>;
+
+/** Rows per kernel call: about a millisecond of work. */
+const chunkRows = 512;
+
+export function startBatch(ctx: Context<MlrBatchOptions>): BatchState {
+  const shape = batchShape(ctx);
+  const data = ctx.data as Samples;
+  const work = ctx.arena.allocate(unpackBytes(data, 4 * shape.rowBytes + 64));
+  const rows = openRowReader(ctx, data, { directory: ctx.buffer('directory'), grain: chunkRows });
+  return { data, shape, rows, work, local: ctx.arena.allocate(3 * shape.rowBytes) };
+}
+
+/** Consecutive rows, from `row` on. `directory`: address of their entries in the directory of rows. */
+type Slice = { readonly row: number; readonly count: number; readonly directory: number };
+
+/** Visits the rows of partition p in order, one slice for each kernel call. */
+function forEachSlice(ctx: Push, p: number, visit: (slice: Slice) => void): void {
+  const { data, rows } = ctx.state;
+  const range = partitionRows(data.rows, ctx.partitions, p);
+  visitRows(rows, range, ({ first: row, last, directory }) => {
+    ctx.poll();
+    visit({ row, count: last - row, directory });
+  });
+}
+
+/** Arguments that the kernels share: the form of the rows, the shape of the weights, and the work space. */
+function commonArguments({ state: { data, shape, work } }: Push) {
+  return {
+    storage: storageCode[data.storage],
+    d: shape.features,
+    scale: data.scale,
+    K: shape.classes,
+    rowBytes: shape.rowBytes,
+    intercept: shape.intercept ? 1 : 0,
+    work,
+  };
+}
+
+const sliceArguments = (ctx: Push, slice: Slice) => ({ ...commonArguments(ctx), ...slice });
+
+/** Arguments of the descent's kernels, which compute in f64 and weigh the rows. */
+function wideArguments(ctx: Push, slice: Slice) {
+  const { data, shape } = ctx.state;
+  return {
+    ...sliceArguments(ctx, slice),
+    factor: data.scale,
+    rowBytes: wideBytes(shape),
+    weights: weightsAt(data, slice.row),
+  };
+}
+
+/** 1/λn: scales a change of the duals to a change of the weights. */
+const inverseRidge = ({ options, state }: Push) => 1 / (options.lambda * state.data.rows);
+
+const sumsOf = (ctx: Push, p: number): number => ctx.buffer('sums') + p * sumsLine;
+
+/** Addresses of the duals and the other per-row values, from `row` on. */
+function dualsOf({ buffer, state }: Push, row: number) {
+  return {
+    alpha: buffer('alpha') + row * state.shape.rowBytes,
+    negEntropy: buffer('negEntropy') + row * 4,
+    dots: buffer('dots') + row * 4,
+    norms: buffer('norms') + row * 4,
+  };
+}
+
+function open({ state, partitions }: Push, p: number): void {
+  state.rows.open(partitionRows(state.data.rows, partitions, p));
+}
+
+function sumColumns(ctx: Push, p: number): void {
+  const { features } = ctx.state.shape;
+  clearPart(ctx, 'sums', p, sumsLine);
+  const sums = clearPart(ctx, 'columnSums', p, features * 8);
+  forEachSlice(ctx, p, (slice) => {
+    call(ctx, 'rows_sum_columns', { ...sliceArguments(ctx, slice), sums });
+  });
+}
+
+/** Initializes the duals to e_y, and computes every row's m_i and ‖x_i − x̄‖². */
+function startDuals(ctx: Push, p: number, { M }: { readonly M: number }): void {
+  const { arena, options } = ctx;
+  const mean = options.intercept ? ctx.buffer('mean') : 0;
+  let sum = 0;
+  forEachSlice(ctx, p, (slice) => {
+    sum += call(ctx, 'mlr_dual_start', {
+      ...sliceArguments(ctx, slice),
+      ...dualsOf(ctx, slice.row),
+      mean,
+      M,
+    });
+  });
+  arena.f64[sumsOf(ctx, p) / 8 + cell.norms] = sum;
+}
+
+/** Runs a round of dual coordinate ascent on a local copy of the shared weights, then adds the change with `inc`. */
+function dualRound(ctx: Push, p: number, plan: RoundPlan): void {
+  const { kernels, arena, state, options } = ctx;
+  const { data, shape, local } = state;
+  const { features, rowBytes } = shape;
+  const weights = ctx.table('weights');
+  const shared = ctx.table('state');
+  const copy = weights.incRange(0, features);
+  arena.copy(copy, weights.at, features * rowBytes);
+  arena.copy(local, shared.at, 3 * rowBytes);
+  const sums = sumsOf(ctx, p);
+  // The sums accumulate over the rounds of a pass.
+  if (plan.from === 0) arena.f64.fill(0, sums / 8, sums / 8 + 2);
+  const own = partitionRows(plan.to - plan.from, options.lanes, p);
+  const last = plan.from + own.last;
+  for (let from = plan.from + own.first; from < last; from += chunkRows) {
+    ctx.poll();
+    call(ctx, 'mlr_dual_pass', {
+      ...plan,
+      ...commonArguments(ctx),
+      ...dualsOf(ctx, 0),
+      first: from,
+      last: Math.min(from + chunkRows, last),
+      n: data.rows,
+      directory: ctx.buffer('directory'),
+      w: copy,
+      state: local,
+      il: inverseRidge(ctx),
+      sums,
+    });
+  }
+  kernels.mlr_dual_delta((features * rowBytes) / 4, plan.sigma, weights.at, copy);
+  kernels.mlr_dual_delta((3 * rowBytes) / 4, plan.sigma, shared.at, local);
+  const change = shared.incRange(0, 3);
+  arena.copy(change, local, 3 * rowBytes);
+}
+
+/** Sums Σ (α − e_y) and Σ (diag α − ααᵀ), which the scheduler needs to make the duals feasible. */
+function measureBalance(ctx: Push, p: number): void {
+  const { shape } = ctx.state;
+  const { classes: K, rowBytes } = shape;
+  const r = clearPart(ctx, 'balance', p, balanceBytes(shape));
+  forEachSlice(ctx, p, ({ row, count, directory }) => {
+    const { alpha } = dualsOf(ctx, row);
+    ctx.kernels.mlr_dual_balance(count, directory, K, rowBytes, alpha, r, r + K * 8);
+  });
+}
+
+/** Makes the duals feasible and rebuilds the weights from them (the tables were cleared before). */
+function rebuild(ctx: Push, p: number): void {
+  const w = ctx.table('weights').incRange(0, ctx.state.shape.features);
+  const change = ctx.table('state').incRange(0, 3);
+  const il = inverseRidge(ctx);
+  const correction = ctx.buffer('correction');
+  forEachSlice(ctx, p, (slice) => {
+    call(ctx, 'mlr_dual_rebuild', {
+      ...sliceArguments(ctx, slice),
+      ...dualsOf(ctx, slice.row),
+      correction,
+      il,
+      w,
+      state: change,
+    });
+  });
+}
+
+/** Loss, errors and gap in f64, of the weights in `out` and the duals. */
+function score(ctx: Push, p: number): void {
+  const { arena, state } = ctx;
+  const sums = sumsOf(ctx, p) + cell.scoreLoss * 8;
+  arena.f64.fill(0, sums / 8, sums / 8 + 4);
+  const r = clearPart(ctx, 'balance', p, balanceBytes(state.shape));
+  const w = ctx.buffer('out');
+  forEachSlice(ctx, p, (slice) => {
+    const { alpha } = dualsOf(ctx, slice.row);
+    call(ctx, 'mlr_dual_score', { ...sliceArguments(ctx, slice), w, alpha, sums, r });
+  });
+}
+
+/** Σ loss and its gradient at `point`. */
+function measureGradient(ctx: Push, p: number): void {
+  const { arena, state } = ctx;
+  const g = clearPart(ctx, 'parts', p, state.shape.rows * wideBytes(state.shape));
+  const sums = sumsOf(ctx, p) + cell.pointLoss * 8;
+  arena.f64.fill(0, sums / 8, sums / 8 + cell.pointWrong + 1);
+  const places = { w: ctx.buffer('point'), chances: 0, g, sums };
+  forEachSlice(ctx, p, (slice) => {
+    call(ctx, 'softmax_gradient', { ...wideArguments(ctx, slice), ...places });
+  });
+}
+
+/** Column moments, weighted by the rows' curvature at `point`. `correlations` adds the moments of column pairs. */
+function addCurvature(ctx: Push, p: number, { kind }: Pick<MlrBatchWork, 'kind'>): void {
+  const { data, shape } = ctx.state;
+  const isCorrelated = kind === 'correlations';
+  const first = clearPart(ctx, 'parts', p, momentBytes(shape));
+  const second = first + (shape.features + 1) * wideBytes(shape);
+  const places = {
+    w: ctx.buffer('point'),
+    first,
+    second,
+    grams: isCorrelated ? correlationsOf(shape) : 0,
+    step: correlatedStep(data, shape),
+    G: isCorrelated ? clearPart(ctx, 'correlations', p, correlationsBytes(shape)) : 0,
+  };
+  forEachSlice(ctx, p, (slice) => {
+    call(ctx, 'softmax_curvature', { ...wideArguments(ctx, slice), ...places });
+  });
+}
+
+const phases = {
+  open: { run: open, writes: [] },
+  sumColumns: { run: sumColumns, writes: ['sums', 'columnSums'] },
+  start: { run: startDuals, writes: ['sums'] },
+  round: { run: dualRound, writes: ['sums'] },
+  balance: { run: measureBalance, writes: ['balance'] },
+  rebuild: { run: rebuild, writes: [] },
+  score: { run: score, writes: ['sums', 'balance'] },
+  gradient: { run: measureGradient, writes: ['sums', 'parts'] },
+  curvature: { run: addCurvature, writes: ['parts'] },
+  correlations: { run: addCurvature, writes: ['parts', 'correlations'] },
+} as const;
+
+/** Runs a phase over a worker's partitions, and shares its results. */
+export function pushBatch(ctx: Push, work: MlrBatchWork): void {
+  const { shape } = ctx.state;
+  const wide = wideBytes(shape);
+  carryOut(ctx, phases, work, {
+    sums: sumsLine,
+    columnSums: shape.features * 8,
+    balance: balanceBytes(shape),
+    parts: work.kind === 'gradient' ? shape.rows * wide : momentBytes(shape),
+    correlations: correlationsBytes(shape),
+  });
+}

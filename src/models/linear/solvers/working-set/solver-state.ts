@@ -1,0 +1,31 @@
+// The state of the lasso's solver (solver.ts), which its working set (working-set.ts) reads and updates.
+import type { Lane } from './layout.ts';
+import type { Chooser } from '../../lasso/choose.ts';
+import type { LassoPhase } from './work.ts';
+
+/** Phases for the workers. The generator goes on when all workers are done with a phase. */
+export type Phases<T> = Generator<LassoPhase, T, void>;
+
+/** State that the next λ needs, besides the vectors of the lane. */
+export type Standing = {
+  /** Number of slots in use. */
+  used: number;
+  /** True if more variables were nonzero than the working set has slots. */
+  partial: boolean;
+  /** True once sweeps over the columns have replaced blocks. */
+  sweeping: boolean;
+  updates: number;
+};
+
+export type Solver = Standing & {
+  readonly lane: Lane;
+  /** Chooses the variables that join the working set for the current λ. */
+  chooser: Chooser;
+  /** Number of rows that are not held out. `scale`: ‖y‖²/2n, where y is centred if there is an intercept. */
+  readonly n: number;
+  readonly scale: number;
+  readonly labelMean: number;
+  readonly varying: number;
+};
+
+export type Penalty = { readonly l1: number; readonly l2: number };

@@ -1,0 +1,152 @@
+// The safetensors format: named arrays in one file.
+//
+//   u64 header length │ header: JSON {name: {dtype, shape, data_offsets}} │ values, little-endian
+//
+// Written in the order given, keys sorted inside an entry, so equal tensors make equal bytes.
+import { createHash } from 'node:crypto';
+import { closeSync, openSync, statSync } from 'node:fs';
+import { SystemError } from '../../base/errors.ts';
+import { broken, readHeader, tensorTypes, type NamedTensor, type TensorType } from './tensors.ts';
+import { readInto } from '../../base/files/bytes.ts';
+
+export function typeOf({ values }: NamedTensor): TensorType {
+  if (values instanceof Uint8Array) return 'U8';
+  return values instanceof Int32Array ? 'I32' : 'F32';
+}
+
+/** A tensor that is written while its values arrive, some bytes at a time. */
+export type ArrivingTensor = Pick<NamedTensor, 'name' | 'shape'> & {
+  readonly type: TensorType;
+  readonly pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+};
+
+/** Bytes of one write: large enough to be fast, small enough not to block the event loop for long. */
+const pieceBytes = 1 << 20;
+const headerBytesMax = 100 << 20;
+
+/** `notes`: strings for the header's `__metadata__`. */
+export function headerOf(
+  tensors: readonly Omit<ArrivingTensor, 'pieces'>[],
+  notes?: Readonly<Record<string, string>>,
+): Buffer {
+  let at = 0;
+  const entries = tensors.map(({ name, shape, type: dtype }) => {
+    const bytes = shape.reduce((all, size) => all * size, tensorTypes[dtype].BYTES_PER_ELEMENT);
+    const data_offsets = [at, at + bytes];
+    at += bytes;
+    return [name, { data_offsets, dtype, shape }] as const;
+  });
+  const head = { ...(notes && { __metadata__: notes }), ...Object.fromEntries(entries) };
+  const text = Buffer.from(JSON.stringify(head));
+  const padded = Buffer.alloc(Math.ceil((text.length + 8) / 8) * 8, ' ');
+  padded.writeBigUInt64LE(BigInt(padded.length - 8), 0);
+  text.copy(padded, 8);
+  return padded;
+}
+
+function* piecesOf({ values }: NamedTensor): Generator<Uint8Array> {
+  const bytes = new Uint8Array(values.buffer, values.byteOffset, values.byteLength);
+  for (let at = 0; at < bytes.length; at += pieceBytes) yield bytes.slice(at, at + pieceBytes);
+}
+
+/** A tensor whose values are in memory. */
+export const arrived = (tensor: NamedTensor): ArrivingTensor => ({
+  name: tensor.name,
+  shape: tensor.shape,
+  type: typeOf(tensor),
+  pieces: piecesOf(tensor),
+});
+
+/** Writes `tensors` to `file`; returns the SHA-256 of the bytes. */
+export async function writeSafetensors(
+  file: { write(piece: Uint8Array): Promise<void> },
+  tensors: readonly ArrivingTensor[],
+): Promise<string> {
+  const hash = createHash('sha256');
+  const write = async (piece: Uint8Array) => {
+    hash.update(piece);
+    await file.write(piece);
+  };
+  await write(headerOf(tensors));
+  for (const { pieces } of tensors) for await (const piece of pieces) await write(piece);
+  return hash.digest('hex');
+}
+
+/** A file that is open for all threads of the process. */
+export type OpenFile = { readonly path: string; readonly fd: number; readonly size: number };
+
+function unreadable(path: string, cause: unknown): SystemError {
+  if (cause instanceof SystemError) return cause;
+  const why = cause instanceof Error ? cause.message : String(cause);
+  return new SystemError('ERR_CHECKPOINT', `${path}: cannot be read: ${why}`, { cause });
+}
+
+/** Closes a file that is still open when its object is garbage-collected. */
+const forgotten = new FinalizationRegistry<number>((fd) => closeSync(fd));
+
+/** Opens the first existing file of `paths`. @throws ERR_CHECKPOINT if none exists, or it is a folder or a pipe */
+export function openFirst(paths: readonly string[]): OpenFile {
+  let why: unknown;
+  for (const path of paths) {
+    try {
+      // Opening a pipe without a writer would block.
+      const found = statSync(path);
+      if (!found.isFile()) throw broken(path, 'not a regular file');
+      const file = { path, fd: openSync(path, 'r'), size: found.size };
+      forgotten.register(file, file.fd, file);
+      return file;
+    } catch (cause) {
+      if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') throw unreadable(path, cause);
+      why = cause;
+    }
+  }
+  throw unreadable(paths.at(-1) ?? '', why);
+}
+
+export function closeFile(file: OpenFile): void {
+  forgotten.unregister(file);
+  closeSync(file.fd);
+}
+
+/** Reads `bytes` bytes, or fewer at the end of the file. `into`: an optional buffer to reuse. */
+export function readAt(
+  { path, fd }: OpenFile,
+  at: number,
+  bytes: number,
+  into = new Uint8Array(bytes),
+): Uint8Array<ArrayBuffer> {
+  const whole = into.subarray(0, bytes);
+  try {
+    return whole.subarray(0, readInto(fd, whole, at));
+  } catch (cause) {
+    throw unreadable(path, cause);
+  }
+}
+
+/** SHA-256 of a file, in steps. */
+export function* hashFile(file: OpenFile): Generator<void, string> {
+  const hash = createHash('sha256');
+  const piece = new Uint8Array(Math.min(file.size, pieceBytes));
+  for (let at = 0; at < file.size; at += pieceBytes) {
+    hash.update(readAt(file, at, piece.length, piece));
+    yield;
+  }
+  return hash.digest('hex');
+}
+
+/** The header of a file: its bytes, its text, and its tensors, whose values begin at byte `from`. @throws ERR_CHECKPOINT */
+export function readHead(file: OpenFile) {
+  const { path, size } = file;
+  const prefix = readAt(file, 0, 8);
+  if (prefix.length < 8) throw broken(path, 'shorter than its length field');
+  const length = Number(Buffer.from(prefix).readBigUInt64LE(0));
+  if (length > Math.min(size - 8, headerBytesMax)) throw broken(path, 'header longer than file');
+  const bytes = readAt(file, 0, 8 + length);
+  const text = Buffer.from(bytes.subarray(8)).toString('utf8');
+  const entries = readHeader(path, text, size - bytes.length);
+  return {
+    bytes,
+    text,
+    tensors: entries.map((entry) => ({ ...entry, from: bytes.length + entry.from })),
+  };
+}

@@ -1,0 +1,205 @@
+// Line charts of a run. Curves are labelled at their ends instead of in a legend; the pointer and the arrow keys show
+// the values at any position.
+import { axesOf, element, plotOf, textAt, type Point } from '../../../base/chart/frame.ts';
+import { linear, logarithmic, type Scale } from '../../../base/chart/scale.ts';
+import { h, styled } from '../../../base/page/dom.ts';
+import { duration, short } from '../reading/words.ts';
+
+/** A colour of the style sheet. */
+export type Ink = 'accent' | 'warm' | 'soft' | 'pale' | `look${number}`;
+
+/** The line style of the run at index `place`. Colours and dashes repeat after six runs. */
+export const lookOf = (place: number) => `look${place % 6}` as const;
+
+export type Curve = {
+  readonly name: string;
+  readonly ink: Ink;
+  readonly points: readonly Point[];
+};
+
+export type Scales = {
+  /** Unit of the horizontal axis. */
+  readonly x: 'seconds' | 'pass' | 'clock';
+  readonly y?: (value: number) => string;
+  /** Logarithmic scale. */
+  readonly log?: boolean;
+  /** The vertical axis begins at 0. */
+  readonly fromZero?: boolean;
+  /** The horizontal axis begins at 0. */
+  readonly xFromZero?: boolean;
+};
+
+type Chart = {
+  readonly element: HTMLElement;
+  draw(curves: readonly Curve[], scales: Scales): void;
+};
+
+/** Character width and line height, in chart units. */
+const [letter, line] = [6.6, 15];
+/** Longest name at the end of a curve, in letters. */
+const longestName = 16;
+
+const wholeSteps = Array.from({ length: 10 }, (_, power) => power).flatMap((power) =>
+  [1, 2, 5].map((step) => step * 10 ** power),
+);
+const secondSteps = [
+  ...[0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1200, 1800, 3600],
+  ...[2, 3, 6, 12, 24, 48, 96, 168, 336].map((hours) => hours * 3600),
+];
+
+/** Formats ticks with as few digits as possible. */
+function secondsText(seconds: number): string {
+  if (seconds === 0) return '0';
+  if (seconds < 60) return `${Number(seconds.toFixed(2))} s`;
+  return duration(seconds).replace(/ 0 (s|min)$/, '');
+}
+
+/** Like `short`, without trailing zeros. */
+const tickText = (value: number) => {
+  const text = short(value);
+  return /^−?\d+\.\d+$/.test(text) ? text.replace(/\.?0+$/, '') : text;
+};
+
+const nameOf = ({ name }: Curve) =>
+  name.length > longestName ? `${name.slice(0, longestName - 1)}…` : name;
+
+/** Minimum and maximum of coordinate x (0) or y (1) over all curves. */
+function rangeOf(curves: readonly Curve[], place: 0 | 1): readonly [least: number, most: number] {
+  const all = curves.flatMap(({ points }) => points.map((point) => point[place]));
+  // A loop, not `Math.min(...all)`: a call takes at most some 100,000 arguments.
+  let [least, most] = [Infinity, -Infinity];
+  for (const one of all) [least, most] = [Math.min(least, one), Math.max(most, one)];
+  return [least, most];
+}
+
+/** Builds both scales. `ticks`: the maximum number of tick labels on each axis. */
+function scalesOf(
+  curves: readonly Curve[],
+  { x, y: text = tickText, log, fromZero, xFromZero }: Scales,
+  ticks: { readonly x: number; readonly y: number },
+): { readonly x: Scale; readonly y: Scale } {
+  const [from, to] = rangeOf(curves, 0);
+  const [low, high] = rangeOf(curves, 1);
+  const isTime = x === 'seconds';
+  return {
+    x: linear({
+      from: xFromZero ? 0 : from,
+      to,
+      ticks: ticks.x,
+      steps: isTime ? secondSteps : wholeSteps,
+      text: isTime ? secondsText : String,
+    }),
+    y: log
+      ? logarithmic({ from: low / 1.15, to: high * 1.15, text })
+      : linear({
+          from: fromZero ? 0 : low,
+          to: fromZero ? Math.max(1, high) : high,
+          ticks: ticks.y,
+          text,
+        }),
+  };
+}
+
+/** Labels at the ends of curves. If labels overlap, only the first is drawn; `warm` curves take precedence. */
+function namesOf(curves: readonly Curve[], placeOf: (point: Point) => Point): readonly string[] {
+  const taken: { readonly x: number; readonly y: number; readonly width: number }[] = [];
+  const warmFirst = [...curves].sort((a, b) => Number(b.ink === 'warm') - Number(a.ink === 'warm'));
+  return warmFirst.flatMap((curve) => {
+    const [x, y] = placeOf(curve.points.at(-1) ?? [0, 0]);
+    const width = letter * nameOf(curve).length;
+    const covers = taken.some((other) => {
+      return Math.abs(other.y - y) < line && x < other.x + other.width && other.x < x + width;
+    });
+    if (covers || curve.points.length === 0) return [];
+    taken.push({ x, y, width });
+    return [textAt({ class: `name ${curve.ink}`, x: x + 6, y: y + 4 }, nameOf(curve))];
+  });
+}
+
+/** The chart's markup, and a function from an x value to its horizontal position in chart units. */
+function drawingOf(
+  curves: readonly Curve[],
+  scales: Scales,
+  { width, height }: { readonly width: number; readonly height: number },
+) {
+  const isNamed = curves.length > 1;
+  const longest = Math.max(...curves.map((curve) => nameOf(curve).length));
+  // The names of the curves and of the vertical axis take some 90 pixels.
+  const ticks = { x: Math.max(1, (width - 90) / 75), y: height / 40 };
+  const { x, y } = scalesOf(curves, scales, ticks);
+  const left = 10 + letter * Math.max(0, ...y.ticks.map(({ text }) => text.length));
+  const right = width - (isNamed ? 10 + letter * longest : 12);
+  const box = { width, height, left, right, top: 10, bottom: height - 24 };
+  const axes = { x: { scale: x }, y: { scale: y } };
+  const plot = plotOf(axes, box);
+  const lines = curves.map(({ ink, points }) =>
+    points.length < 3 ? plot.dots(`dot ${ink}`, points, 3) : plot.path(`line ${ink}`, points),
+  );
+  const names = isNamed ? namesOf(curves, plot.placeOf) : [];
+  const frame = { viewBox: `0 0 ${width} ${height}`, class: 'chart', 'aria-hidden': 'true' };
+  const markup = element('svg', frame, axesOf(axes, box), ...lines, ...names);
+  return { markup, across: (value: number) => plot.across(x.place(value)) };
+}
+
+/** The values of all curves at a place on the horizontal axis. */
+function valuesText(curves: readonly Curve[], { x: unit, y = short }: Scales, x: number): string {
+  const texts = curves.slice(0, 6).flatMap(({ name, points }) => {
+    const found = points.findLast((point) => point[0] <= x);
+    return found ? [`${name} ${y(found[1])}`] : [];
+  });
+  return `${unit === 'seconds' ? duration(x) : `${unit} ${Math.round(x)}`}: ${texts.join(', ')}`;
+}
+
+export function lineChart(label: string): Chart {
+  const readout = h('p', { class: 'readout', 'aria-live': 'polite' });
+  const [drawing, cursor] = [h('div'), h('i', { class: 'cursor', hidden: true })];
+  const about = { class: 'plot', tabindex: 0, role: 'group', 'aria-label': label };
+  const box = h('div', about, drawing, cursor);
+  let given: readonly [readonly Curve[], Scales] | undefined;
+  /** The x values that the cursor can stop at, and their positions in pixels. */
+  let stops: readonly { readonly x: number; readonly left: number }[] = [];
+  let read: number | undefined;
+
+  const readAt = (stop: number | undefined) => {
+    read = stop;
+    const found = stop === undefined ? undefined : stops[stop];
+    cursor.hidden = found === undefined;
+    readout.textContent = found && given ? valuesText(...given, found.x) : '';
+    if (found) styled(cursor, { left: `${found.left}px` });
+  };
+
+  const drawNow = () => {
+    const { clientWidth: width, clientHeight: height } = box;
+    // A hidden chart has no size yet: the observer calls again.
+    if (given === undefined || width === 0) return;
+    // The chart's text scales with the page's font size.
+    const unit = parseFloat(getComputedStyle(document.documentElement).fontSize) / 16;
+    const room = { width: width / unit, height: height / unit };
+    const { markup, across } = drawingOf(...given, room);
+    drawing.innerHTML = markup;
+    const xs = new Set(given[0].flatMap(({ points }) => points.map(([x]) => x)));
+    stops = [...xs].sort((a, b) => a - b).map((x) => ({ x, left: unit * across(x) }));
+    if (read !== undefined) readAt(Math.min(read, stops.length - 1));
+  };
+
+  new ResizeObserver(drawNow).observe(box);
+  box.addEventListener('pointermove', ({ clientX }) => {
+    const at = clientX - box.getBoundingClientRect().left;
+    const far = stops.map(({ left }) => Math.abs(left - at));
+    readAt(far.indexOf(Math.min(...far)));
+  });
+  box.addEventListener('pointerleave', () => readAt(undefined));
+  box.addEventListener('keydown', (event) => {
+    const by = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
+    if (by === undefined) return;
+    event.preventDefault();
+    readAt(Math.min(stops.length - 1, Math.max(0, (read ?? stops.length) + by)));
+  });
+  return {
+    element: h('div', { class: 'live' }, box, readout),
+    draw(curves, scales) {
+      given = [curves, scales];
+      drawNow();
+    },
+  };
+}

@@ -1,0 +1,99 @@
+// Reads the lines of a run from its folder (run-directory.ts).
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { attempt } from '../../base/attempt.ts';
+import { SystemError } from '../../base/errors.ts';
+import { printable } from '../../base/printable.ts';
+import type { BeginLine, LogLine } from './log-line.ts';
+
+const named = /^events(-(\d+))?\.jsonl$/;
+
+/** Fields of lines that their readers rely on, with types. */
+const fields: Readonly<Record<LogLine['kind'], Readonly<Record<string, string>>>> = {
+  begin: { model: 'string', data: 'array', hosts: 'array', startedAt: 'string' },
+  end: { exitCode: 'number' },
+  fault: { rank: 'number', fault: 'object' },
+  load: { rank: 'number', bytesDone: 'number', bytesTotal: 'number' },
+  log: { rank: 'number', line: 'string' },
+  facts: { rank: 'number', text: 'string' },
+  restart: { rank: 'number', restart: 'number', text: 'string' },
+  warning: { rank: 'number', text: 'string' },
+  progress: { rank: 'number', clock: 'number', values: 'object' },
+  schedule: { rank: 'number', priorities: 'array', picked: 'array' },
+  status: {
+    rank: 'number',
+    atMs: 'number',
+    workers: 'array',
+    hostClocks: 'array',
+    staleness: 'array',
+    links: 'array',
+    tables: 'array',
+  },
+};
+
+const typeOf = (value: unknown) => (Array.isArray(value) ? 'array' : typeof value);
+
+function isLine(value: unknown): value is LogLine {
+  if (typeof value !== 'object' || value === null) return false;
+  const found = value as Record<string, unknown>;
+  const needed = Object.entries(fields).find(([kind]) => kind === found['kind'])?.[1];
+  if (needed === undefined || typeof found['at'] !== 'number') return false;
+  return Object.entries(needed).every(([name, type]) => typeOf(found[name]) === type);
+}
+
+function damaged(place: string, text: string): SystemError {
+  const got = printable(text.length > 60 ? `${text.slice(0, 60)}…` : text);
+  const next = 'name a folder that perpetuum train --log wrote with this version';
+  return new SystemError('ERR_DATA', `${place}: must be a line of a run, got "${got}"\n${next}`);
+}
+
+/** @throws ERR_DATA */
+function parseLog(text: string, path: string): readonly [BeginLine, ...LogLine[]] {
+  const texts = text.split('\n');
+  // The last line is incomplete if the run was killed while writing it.
+  texts.pop();
+  if (texts.length === 0) {
+    const rule = `${path}: the run was killed at once, before it wrote a whole line`;
+    throw new SystemError('ERR_DATA', `${rule}\nstart it again`);
+  }
+  const lines = texts.map((one, i) => {
+    const line = attempt(() => JSON.parse(one) as unknown);
+    if (!isLine(line)) throw damaged(`${path}:${i + 1}`, one);
+    return line;
+  });
+  const [first, ...rest] = lines;
+  if (first?.kind !== 'begin') throw damaged(`${path}:1`, texts[0] ?? '');
+  return [first, ...rest];
+}
+
+/** Merges the separate logs of several hosts, on the time axis of the first. */
+function merged(logs: readonly (readonly [BeginLine, ...LogLine[]])[]): readonly LogLine[] {
+  const [[begin, ...own], ...others] = logs as [(typeof logs)[0], ...typeof logs];
+  const more = others.flatMap(([theirs, ...lines]) => {
+    const later = (Date.parse(theirs.startedAt) - Date.parse(begin.startedAt)) / 1000;
+    const events = lines.filter(({ kind }) => kind !== 'end');
+    return events.map((line): LogLine => ({ ...line, at: Math.max(0, line.at + later) }));
+  });
+  const hosts = logs.flatMap(([one]) => one.hosts);
+  return [{ ...begin, hosts }, ...[...own, ...more].sort((a, b) => a.at - b.at)];
+}
+
+/** All lines of the run in `directory`. @throws ERR_DATA if there is no complete log */
+export async function readLog(directory: string): Promise<readonly LogLine[]> {
+  const names = await readdir(directory).catch(() => []);
+  const logs = names
+    .filter((name) => named.test(name))
+    .sort((a, b) => Number(named.exec(a)![2] ?? 0) - Number(named.exec(b)![2] ?? 0));
+  if (logs.length === 0) {
+    const next = 'name a folder that perpetuum train --log wrote';
+    throw new SystemError(
+      'ERR_DATA',
+      `${directory} must have the log of a run, it has none\n${next}`,
+    );
+  }
+  const texts = logs.map(async (name) => {
+    const path = join(directory, name);
+    return parseLog(await readFile(path, 'utf8'), path);
+  });
+  return merged(await Promise.all(texts));
+}

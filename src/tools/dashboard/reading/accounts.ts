@@ -1,0 +1,138 @@
+// Accounts for the workers' time and the causes of their waits, summed over the status reports of every host. A party
+// is a host or, in a run of one host, a worker.
+//
+// A worker's waiting time is measured, but its cause is only sampled, once per status. So the time is split among the
+// causes in proportion to how often each was seen:
+//
+//   status, 250 ms apart    waited 90 ms, for 1 │ waited 80 ms, pushes │ waited 70 ms, for 1
+//                           account: 240 ms, all for 1
+import type { HostStatus, WorkerStatus } from '../../../engine/program/events.ts';
+
+/** A party by its number, or the scheduler. */
+export type Target = number | 'scheduler';
+
+export type Account = {
+  /** Total time of the party's workers. All times here are in ms. */
+  time: number;
+  waited: number;
+  folded: number;
+  /** Time without work: nothing is running, or the schedule gave none. */
+  idle: number;
+  clocks: number;
+  /** Number of status reports in which a worker waited for each target. */
+  readonly seen: Map<Target, number>;
+};
+
+const sums = ['time', 'waited', 'folded', 'idle', 'clocks'] as const;
+
+const empty = (): Account => ({
+  time: 0,
+  waited: 0,
+  folded: 0,
+  idle: 0,
+  clocks: 0,
+  seen: new Map(),
+});
+
+function scale(account: Account, factor: number): void {
+  for (const name of sums) account[name] *= factor;
+  for (const [target, times] of account.seen) account.seen.set(target, times * factor);
+}
+
+type Kind = { readonly byWorker: boolean; readonly isScheduled: boolean };
+
+function targetOf({ waitsFor }: WorkerStatus, rank: number, run: Kind): Target | undefined {
+  if (waitsFor === undefined) return undefined;
+  if ('scheduler' in waitsFor) return 'scheduler';
+  if ('worker' in waitsFor) return run.byWorker ? waitsFor.worker : rank;
+  if (run.byWorker) return undefined;
+  // Other hosts wait for the schedule of rank 0.
+  return run.isScheduled && rank > 0 && waitsFor.rank === 0 ? 'scheduler' : waitsFor.rank;
+}
+
+type WorkerAccount = {
+  readonly rank: number;
+  readonly worker: number;
+  readonly account: Account;
+};
+
+/** Sum of several accounts. */
+function totalOf(accounts: readonly Account[]): Account {
+  const total = empty();
+  for (const account of accounts) {
+    for (const name of sums) total[name] += account[name];
+    for (const [target, times] of account.seen)
+      total.seen.set(target, (total.seen.get(target) ?? 0) + times);
+  }
+  return total;
+}
+
+export class Accounts {
+  readonly byWorker: boolean;
+  isScheduled = false;
+  readonly #halfLifeMs: number;
+  readonly #workers = new Map<string, WorkerAccount>();
+
+  /** With a half-life, old values decay, so the accounts describe the recent past instead of the whole run. */
+  constructor(byWorker: boolean, halfLifeMs = Infinity) {
+    this.byWorker = byWorker;
+    this.#halfLifeMs = halfLifeMs;
+  }
+
+  /** Accounts of workers, by host and number. */
+  get workers(): readonly WorkerAccount[] {
+    return [...this.#workers.values()].sort((a, b) => a.rank - b.rank || a.worker - b.worker);
+  }
+
+  get parties(): readonly (readonly [number, Account])[] {
+    const parties = new Map<number, Account[]>();
+    for (const { rank, worker, account } of this.workers) {
+      const party = this.byWorker ? worker : rank;
+      parties.set(party, [...(parties.get(party) ?? []), account]);
+    }
+    return [...parties].map(([party, accounts]) => [party, totalOf(accounts)]);
+  }
+
+  get total(): Account {
+    return totalOf([...this.#workers.values()].map(({ account }) => account));
+  }
+
+  /** Adds the time between two status reports of a host. */
+  add(before: HostStatus, now: HostStatus): void {
+    const ms = now.atMs - before.atMs;
+    if (ms <= 0) return;
+    if (now.rank === 0) this.isScheduled = now.scheduler !== undefined;
+    now.workers.forEach((worker, w) => {
+      const last = before.workers[w];
+      const account = this.#of(now.rank, w);
+      scale(account, 0.5 ** (ms / this.#halfLifeMs));
+      const waited = Math.min(ms, worker.waitedMs - (last?.waitedMs ?? 0));
+      account.time += ms;
+      account.waited += waited;
+      // A model may run several programs, each from clock 0. So a clock that went back is counted from 0.
+      account.clocks += worker.clock - (last && last.clock <= worker.clock ? last.clock : 0);
+      if (worker.doing === 'fold') account.folded += ms - waited;
+      if (worker.doing === 'idle') account.idle += ms - waited;
+      const target = targetOf(worker, now.rank, this);
+      if (target !== undefined) account.seen.set(target, (account.seen.get(target) ?? 0) + 1);
+    });
+  }
+
+  #of(rank: number, worker: number): Account {
+    const key = `${rank} ${worker}`;
+    const known = this.#workers.get(key) ?? { rank, worker, account: empty() };
+    this.#workers.set(key, known);
+    return known.account;
+  }
+}
+
+/** Share of its time that a party waits for a target. */
+export function waitOf({ time, waited, seen }: Account, target: Target): number {
+  const times = [...seen.values()].reduce((all, one) => all + one, 0);
+  return times === 0 ? 0 : ((waited / time) * (seen.get(target) ?? 0)) / times;
+}
+
+/** Mean working time per clock of a party's workers, in ms; undefined before the first clock ends. */
+export function pace({ time, waited, idle, clocks }: Account): number | undefined {
+  return clocks > 0 ? (time - waited - idle) / clocks : undefined;
+}

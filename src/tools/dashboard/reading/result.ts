@@ -1,0 +1,67 @@
+// The result of a run: the quality of its model, preferably on rows that it was not trained on.
+import type { Report } from '../../../models/metrics/report.ts';
+import { headline, unbroken } from '../../../models/metrics/words.ts';
+import { isBetterHigh, isBetterLow, isSign, metricName, settings } from './progress.ts';
+import type { Run } from './run.ts';
+import { short } from './words.ts';
+import type { Sentence } from './sentence.ts';
+
+/** Describes the rows that a metric was computed on. */
+function rowsOf(name: string): string {
+  if (name.startsWith('train')) return 'the rows that it learnt from';
+  if (name.startsWith('outOfBag')) return 'its rows, each by trees that have not seen it';
+  return 'rows that it has not seen';
+}
+
+const isAccuracy = (name: string) => /accuracy$/i.test(name) && !/balanced/i.test(name);
+
+export const scoreText = (name: string, value: number): string =>
+  /accuracy$/i.test(name) ? `${(100 * value).toFixed(1)}\u00a0%` : short(value);
+
+/** 0 for a score on test data, 1 for one on rows that the training held out, 2 for one on the training rows. */
+function rankRows(name: string): number {
+  if (name.startsWith('train')) return 2;
+  return /^(heldOut|outOfBag)/.test(name) ? 1 : 0;
+}
+
+/** Maximum number of targets in the headline. */
+const targetsMax = 3;
+
+/** The run's quality metrics: those on test data first, those on the training rows last. */
+export function scoresOf({ end }: Run): Readonly<Record<string, number>> {
+  const { metrics = {}, unseen } = end?.done ?? {};
+  const all = Object.entries({ ...unseen?.metrics, ...metrics, ...unseen?.metrics });
+  all.sort(([a], [b]) => rankRows(a) - rankRows(b));
+  return Object.fromEntries(
+    all.filter(([name, value]) => {
+      const isScore = isBetterHigh(name) || isBetterLow(name);
+      return isScore && !settings.has(name) && !isSign(name) && Number.isFinite(value);
+    }),
+  );
+}
+
+/** Undefined for a model that reports only its objective. */
+export function resultSentence(run: Run): Sentence | undefined {
+  const { unseen, objective } = run.end?.done ?? {};
+  const { from, folds = 1, report, targets = [] } = unseen ?? {};
+  const which = from === 'files' ? 'of other files' : folds === 1 ? 'held back' : 'not seen';
+  const describe = (one: Report): Sentence => {
+    const [found = '', guess = ''] = headline(one, which).map(unbroken);
+    return [{ text: found, tone: 'good' }, `; ${guess}.`];
+  };
+  if (report !== undefined) return describe(report);
+  const each = targets.slice(0, targetsMax).flatMap((target, i) => {
+    return target.report ? [`${i > 0 ? ' ' : ''}${target.name}: `, ...describe(target.report)] : [];
+  });
+  if (each.length > 0) return each;
+  // Leave out the objective: the sentence after this one reports it.
+  const scores = Object.entries(scoresOf(run)).filter(([, own]) => own !== objective);
+  const best = scores.filter(([one]) => rankRows(one) === rankRows(scores[0]![0]));
+  const [name, value] = best.find(([one]) => isAccuracy(one)) ?? best[0] ?? [];
+  if (name === undefined || value === undefined) return undefined;
+  if (isAccuracy(name)) {
+    return [{ text: `Right for ${scoreText(name, value)}`, tone: 'good' }, ` of ${rowsOf(name)}.`];
+  }
+  const text = metricName(name);
+  return [{ text: `${text[0]!.toUpperCase()}${text.slice(1)} ${short(value)}`, tone: 'good' }, '.'];
+}

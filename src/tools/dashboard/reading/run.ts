@@ -1,0 +1,168 @@
+// The state of a run, computed from its lines so far: the whole page is drawn from it.
+import type { HostStatus, ScheduleEvent } from '../../../engine/program/events.ts';
+import type { BeginLine, EndLine, EventLine, LogLine } from '../log-line.ts';
+import { Accounts } from './accounts.ts';
+import { sampleClock, type ClockSample } from './lag.ts';
+import { numbersOf, type Step } from './progress.ts';
+import { Thinned } from './thinned.ts';
+
+/** Maximum points per curve: more than a screen can show. */
+const pointsMax = 1500;
+/** Maximum number of messages kept of each kind; the oldest are dropped. */
+const notesMax = 200;
+/** Half-life of the `now` accounts, which describe the recent past of a live run. */
+const nowMs = 10_000;
+
+/** The note about a data set that was read: `rows.csv: 2,000 rows × 4 columns`. */
+const dataSize = /^.*?: ([\d,]+ (?:rows?|ratings|pairs|documents)\b.*)/;
+
+/** The values of a host's status that are drawn against time. */
+type Moment = ClockSample & {
+  readonly memoryBytes: number;
+  readonly bytesSent: number;
+};
+
+export type HostTrack = {
+  readonly rank: number;
+  /** Name of its machine. */
+  readonly host: string;
+  status?: HostStatus;
+  /** Time of its last line. */
+  heardAt: number;
+  loading?: { readonly bytesDone: number; readonly bytesTotal: number };
+  readonly moments: Thinned<Moment>;
+};
+
+export type Note = {
+  readonly at: number;
+  readonly rank: number | undefined;
+  readonly kind: 'fault' | 'warning' | 'log' | 'facts';
+  readonly text: string;
+};
+
+type Phase = Omit<ScheduleEvent, 'kind'> & { readonly at: number };
+
+const momentOf = (sample: ClockSample, { memoryBytes, links }: HostStatus): Moment => ({
+  ...sample,
+  memoryBytes,
+  bytesSent: links.reduce((sum, link) => sum + link.bytesSent, 0),
+});
+
+/** Restores NaN in a result's objective and metrics, which JSON wrote as null. */
+function withNumbers(line: EndLine): EndLine {
+  const { done } = line;
+  if (done === undefined) return line;
+  const objective = done.objective ?? NaN;
+  return { ...line, done: { ...done, objective, metrics: numbersOf(done.metrics) } };
+}
+
+export class Run {
+  /** Seconds since the run began. */
+  at = 0;
+  begin: BeginLine | undefined;
+  end: EndLine | undefined;
+  /** `all`: accounts since the start. `now`: accounts of the recent past. */
+  accounts = { all: new Accounts(false), now: new Accounts(false, nowMs) };
+  /** Size of the training set in words. It is read first, before any test or validation data. */
+  trainingSize: string | undefined;
+  /** Number of restarts after a host was lost; time and reason of the last one. */
+  restarts = { count: 0, at: 0, text: '' };
+  #isScheduled = false;
+  readonly #hosts = new Map<number, HostTrack>();
+  readonly #steps = new Thinned<Step>(pointsMax);
+  readonly #phases = new Thinned<Phase>(pointsMax);
+  readonly #notes: Record<Note['kind'], Note[]> = { fault: [], warning: [], log: [], facts: [] };
+
+  static of(lines: Iterable<LogLine>): Run {
+    const run = new Run();
+    for (const line of lines) run.add(line);
+    return run;
+  }
+
+  get hosts(): readonly HostTrack[] {
+    return [...this.#hosts.values()].sort((a, b) => a.rank - b.rank);
+  }
+
+  get steps(): readonly Step[] {
+    return this.#steps.items;
+  }
+
+  get phases(): readonly Phase[] {
+    return this.#phases.items;
+  }
+
+  /** Messages of these kinds, the latest last. */
+  notes(...kinds: Note['kind'][]): readonly Note[] {
+    return kinds.flatMap((kind) => this.#notes[kind]).sort((a, b) => a.at - b.at);
+  }
+
+  add(line: LogLine): void {
+    this.at = Math.max(this.at, line.at);
+    if (line.kind === 'begin') this.#onBegin(line);
+    else if (line.kind === 'end') this.end = withNumbers(line);
+    else this.#onEvent(line);
+  }
+
+  #onBegin(line: BeginLine): void {
+    this.begin = line;
+    for (const { rank, host } of line.hosts) this.#hostOf(rank, host);
+    const byWorker = line.hosts.length === 1;
+    this.accounts = { all: new Accounts(byWorker), now: new Accounts(byWorker, nowMs) };
+  }
+
+  #onEvent(line: EventLine): void {
+    const { at, rank } = line;
+    const host = this.#hostOf(rank);
+    host.heardAt = at;
+    // All hosts report the same phases, so one is enough.
+    const speaks = rank === (this.begin?.hosts[0]?.rank ?? 0);
+    switch (line.kind) {
+      case 'load':
+        host.loading = line;
+        return;
+      case 'progress':
+        if (speaks) this.#steps.add({ ...line, values: numbersOf(line.values) });
+        return;
+      case 'schedule':
+        if (speaks) this.#phases.add(line);
+        return;
+      case 'status':
+        // A host's time before its first status is not counted: it went into starting and reading.
+        if (host.status) for (const one of Object.values(this.accounts)) one.add(host.status, line);
+        if (rank === 0) this.#isScheduled = line.scheduler !== undefined;
+        if (line.workers.length > 0) {
+          const sample = sampleClock(line, host.status, this.#isScheduled);
+          host.moments.add(momentOf({ at, ...sample }, line));
+        }
+        host.status = line;
+        return;
+      case 'fault':
+        return this.#note({ at, rank, kind: 'fault', text: line.fault.message });
+      case 'log':
+        return this.#note({ at, rank, kind: 'log', text: line.line });
+      case 'restart':
+        // After a restart, the counters of all hosts start from 0.
+        for (const one of this.#hosts.values()) delete one.status;
+        this.restarts = { count: line.restart, at, text: line.text };
+        return this.#note({ at, rank, kind: 'warning', text: line.text });
+      case 'warning':
+        return this.#note({ at, rank, kind: 'warning', text: line.text });
+      case 'facts':
+        if (speaks) this.trainingSize ??= dataSize.exec(line.text)?.[1];
+        return speaks ? this.#note({ at, rank, kind: 'facts', text: line.text }) : undefined;
+    }
+  }
+
+  #note(note: Note): void {
+    const notes = this.#notes[note.kind];
+    notes.push(note);
+    if (notes.length > notesMax) notes.shift();
+  }
+
+  #hostOf(rank: number, host = ''): HostTrack {
+    const moments = new Thinned<Moment>(pointsMax);
+    const track = this.#hosts.get(rank) ?? { rank, host, heardAt: 0, moments };
+    this.#hosts.set(rank, track);
+    return track;
+  }
+}

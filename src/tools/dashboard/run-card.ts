@@ -1,0 +1,109 @@
+// run.json: the settings of a run, its machine and its files. `perpetuum rerun` repeats the run from it. The log's
+// `begin` line is made from the same facts.
+import { readFile } from 'node:fs/promises';
+import { availableParallelism, cpus } from 'node:os';
+import { join } from 'node:path';
+import { SystemError } from '../../base/errors.ts';
+import type { DataFile } from '../../data/data-files.ts';
+import { withoutSecrets } from '../../base/files/address.ts';
+import { absoluteJob, shownJob } from '../../jobs/job-files.ts';
+import type { TrainJob } from '../../jobs/job.ts';
+import type { BeginLine } from './log-line.ts';
+
+declare const PERPETUUM_VERSION: string;
+
+/** Format version of run.json. */
+const cardFormat = 1;
+
+/** Names of files in the folder of a run. */
+export const cardName = 'run.json';
+export const lockName = 'run.lock';
+
+export type RunCard = {
+  readonly format: typeof cardFormat;
+  /** Version of Perpetuum. */
+  readonly version: string;
+  readonly node: string;
+  /** Such as `linux x64`. */
+  readonly platform: string;
+  readonly processor: string;
+  readonly cores: number;
+  /** ISO 8601, UTC. */
+  readonly startedAt: string;
+  /** The command line; absent for a job started through the library. */
+  readonly command?: readonly string[];
+  readonly folder: string;
+  /** The job, with absolute paths. */
+  readonly job: TrainJob;
+  readonly hosts: readonly { readonly rank: number; readonly host: string }[];
+  /** Options of `launch`, if it started the hosts. */
+  readonly launch?: unknown;
+  /** Data, test data, and the module of a user's program. */
+  readonly files: readonly DataFile[];
+};
+
+export type RunFacts = Pick<RunCard, 'hosts' | 'command' | 'launch' | 'startedAt'> & {
+  readonly job: TrainJob;
+};
+
+/** The command's arguments, with credentials removed from URLs. */
+const shownCommand = ({ command }: Pick<RunFacts, 'command'>) =>
+  command && { command: command.map(withoutSecrets) };
+
+export function cardOf({ job, ...facts }: RunFacts): RunCard {
+  return {
+    format: cardFormat,
+    version: PERPETUUM_VERSION,
+    ...facts,
+    ...shownCommand(facts),
+    node: process.version,
+    platform: `${process.platform} ${process.arch}`,
+    processor: cpus()[0]?.model.trim() ?? 'unknown',
+    cores: availableParallelism(),
+    folder: process.cwd(),
+    job: absoluteJob(job),
+    files: [],
+  };
+}
+
+export function beginOf({ job, hosts, startedAt, ...facts }: RunFacts): BeginLine {
+  const { model, data, options, seed, threads, consistency, staleness } = shownJob(job);
+  return {
+    at: 0,
+    kind: 'begin',
+    version: PERPETUUM_VERSION,
+    model,
+    data,
+    options,
+    seed,
+    threads,
+    hosts,
+    startedAt,
+    passes: job.passes ?? null,
+    tolerance: job.tolerance ?? null,
+    consistency,
+    staleness,
+    ...shownCommand(facts),
+  };
+}
+
+/** Reads the card from the folder of a run. @throws ERR_DATA if it has none that this version can read */
+export async function readCard(directory: string): Promise<RunCard> {
+  const path = join(directory, cardName);
+  const next = 'name a folder that perpetuum train --log wrote';
+  const refuse = (why: string, cause?: unknown) =>
+    new SystemError('ERR_DATA', `${path} ${why}\n${next}`, { cause });
+  const text = await readFile(path, 'utf8').catch((cause: unknown) => {
+    throw refuse('is not there', cause);
+  });
+  let card: Partial<RunCard> | null;
+  try {
+    card = JSON.parse(text) as Partial<RunCard> | null;
+  } catch (cause) {
+    throw refuse('is damaged: it must be JSON', cause);
+  }
+  if (card?.format !== cardFormat) {
+    throw refuse(`must have format ${cardFormat}, got ${String(card?.format)}`);
+  }
+  return card as RunCard;
+}

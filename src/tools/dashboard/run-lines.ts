@@ -1,0 +1,43 @@
+// Converts the events of a run to lines, and passes them to all listeners: the log, the dashboard.
+//
+//   hosts ── events ──▶ launcher ── Watcher ──▶ watchRun ── LogLine ──▶ listeners
+import type { Watcher } from '../../jobs/launcher/watcher.ts';
+import type { EndLine, EventLine, LogLine } from './log-line.ts';
+import { beginOf, type RunFacts } from './run-card.ts';
+
+export type LineListener = {
+  line(line: LogLine): void;
+  /** Called after the last line; the process stays until it resolves. */
+  end?(): Promise<void>;
+};
+
+type WatchOptions = {
+  readonly facts: RunFacts;
+  readonly listeners: readonly LineListener[];
+  /** Monotonic time. */
+  readonly nowMs: () => number;
+};
+
+/** Emits the `begin` line at once. The run's time is measured from this call. */
+export function watchRun({ facts, listeners, nowMs }: WatchOptions): Watcher {
+  const beganMs = nowMs();
+  const at = () => Math.round(nowMs() - beganMs) / 1000;
+  const tell = (line: LogLine) => listeners.forEach((listener) => listener.line(line));
+  tell(beginOf(facts));
+  return {
+    event(rank, event) {
+      const { kind } = event;
+      if (kind === 'listening' || kind === 'output') return;
+      if (kind === 'profile' || kind === 'saved' || kind === 'finished') return;
+      const line: EventLine = { at: at(), rank, ...event };
+      tell(line);
+    },
+    fault: (rank, fault) => tell({ at: at(), rank, kind: 'fault', fault }),
+    async end({ exitCode, done, fault }) {
+      const result = done?.command === 'train' ? { done: done.result } : {};
+      const line: EndLine = { at: at(), kind: 'end', exitCode, ...result, ...(fault && { fault }) };
+      tell(line);
+      await Promise.all(listeners.map(async (listener) => listener.end?.()));
+    },
+  };
+}

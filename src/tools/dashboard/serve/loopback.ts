@@ -1,0 +1,122 @@
+// A web server for the user who started the run: on loopback, at an address that cannot be guessed. Pages of other
+// sites cannot connect to it (their host names are refused) or read its answers.
+import { createHash, timingSafeEqual } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { SystemError } from '../../../base/errors.ts';
+import { limits } from '../../../base/limits.ts';
+import { freshToken } from './token.ts';
+
+type Asked = {
+  readonly method?: string | undefined;
+  /** Such as `/TOKEN/events`. */
+  readonly url?: string | undefined;
+  /** The Host header: the name that the browser used. */
+  readonly host?: string | undefined;
+};
+
+type Refusal = { readonly status: number; readonly text: string };
+
+/** Allowed Host headers. Any port is accepted, since a tunnel may use another one. */
+const ownNames = /^(127\.0\.0\.1|localhost|\[::1\])(:\d+)?$/;
+
+const hashOf = (text: string) => createHash('sha256').update(text).digest();
+
+/** Returns the requested path (`events`, say, or '' for the page itself), or the reason for refusing the request. */
+export function readRequest(
+  { method, url = '', host = '' }: Asked,
+  token: string,
+): string | Refusal {
+  if (!ownNames.test(host)) return { status: 403, text: 'Only requests to localhost are served.' };
+  const [, given = '', ...path] = url.replace(/\?.*$/, '').split('/');
+  // Compares hashes in constant time, so that timing reveals nothing about the token.
+  if (!timingSafeEqual(hashOf(given), hashOf(token))) {
+    return { status: 404, text: 'Use the full address that perpetuum printed.' };
+  }
+  if (method !== 'GET') return { status: 405, text: 'Only GET is allowed.' };
+  return path.join('/');
+}
+
+/** Handlers by path: `events`, say, or '' for the page itself. */
+export type Answers = ReadonlyMap<string, (response: ServerResponse) => void | Promise<void>>;
+
+type Site = {
+  /** Address for a browser. */
+  readonly address: string;
+  /** Ends all connections. */
+  close(): void;
+};
+
+const headers = {
+  'cache-control': 'no-store',
+  'cross-origin-resource-policy': 'same-origin',
+  'referrer-policy': 'no-referrer',
+  'x-content-type-options': 'nosniff',
+  'x-frame-options': 'DENY',
+} as const;
+
+function portError(port: number, { code, message }: NodeJS.ErrnoException): SystemError {
+  const why = code === 'EADDRINUSE' ? 'another program uses it' : message;
+  const next = 'name another port, or none: then a free one is taken';
+  return new SystemError('ERR_CONFIG', `port ${port} cannot be listened on: ${why}\n${next}`);
+}
+
+function refuse(response: ServerResponse, { status, text }: Refusal): void {
+  response.writeHead(status, { 'content-type': 'text/plain' }).end(`${text}\n`);
+}
+
+/** Answers a request. A failure ends this response, but never the run. */
+async function respond(
+  asked: string | Refusal,
+  answers: Answers,
+  response: ServerResponse,
+): Promise<void> {
+  try {
+    if (typeof asked !== 'string') return refuse(response, asked);
+    const answer = answers.get(asked);
+    if (answer === undefined) return refuse(response, { status: 404, text: 'Not here.' });
+    await answer(response);
+    // Limits the time that a client has to read a response. Event streams have no limit.
+    if (response.writableEnded) response.setTimeout(limits.pageRequestMs);
+  } catch (error) {
+    if (response.headersSent) response.destroy();
+    else refuse(response, { status: 500, text: `Internal error: ${String(error)}` });
+  }
+}
+
+/** `port` 0 picks a free port. @throws ERR_CONFIG when the port cannot be opened */
+export async function openSite(
+  port: number,
+  answers: Answers,
+  token = freshToken(),
+): Promise<Site> {
+  const timeouts = {
+    headersTimeout: limits.pageRequestMs,
+    requestTimeout: limits.pageRequestMs,
+    connectionsCheckingInterval: limits.pageCheckMs,
+  };
+  const server = createServer(timeouts, ({ method, url, headers: { host } }, response) => {
+    for (const [name, value] of Object.entries(headers)) response.setHeader(name, value);
+    // A client that disconnects is no error.
+    response.on('error', () => undefined);
+    void respond(readRequest({ method, url, host }, token), answers, response);
+  });
+  server.maxConnections = limits.pageConnectionsMax;
+  try {
+    server.listen(port, '127.0.0.1');
+    await once(server, 'listening');
+  } catch (error) {
+    throw portError(port, error as NodeJS.ErrnoException);
+  }
+  // If the system cannot accept a connection, for lack of descriptors, the run goes on.
+  server.on('error', () => undefined);
+  const { port: own } = server.address() as AddressInfo;
+  return {
+    address: `http://127.0.0.1:${own}/${token}`,
+    close() {
+      server.close();
+      server.closeAllConnections();
+    },
+  };
+}

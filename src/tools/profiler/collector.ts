@@ -1,0 +1,92 @@
+// Assembles the profile of a run: collects the profiles of threads at its end, writes the files, and prints where
+// the time went.
+//
+//   hosts ── ThreadProfile × threads ──▶ launcher ──▶ collector ──▶ DIR/index.html, .cpuprofile, …
+import { join } from 'node:path';
+import { writeFailure } from '../../base/files/failure.ts';
+import { makeFolder, writeWhole } from '../../base/files/file.ts';
+import type { Watcher } from '../../jobs/launcher/watcher.ts';
+import { cpuProfileOf } from './files/cpuprofile.ts';
+import { speedscopeOf } from './files/speedscope.ts';
+import { profilePage } from './html.ts';
+import { kernelRows } from './kernel-rows.ts';
+import { lanesOf, withSources, type RankProfile } from './lanes.ts';
+import { knownLimits } from './limits.ts';
+import { openSources } from './sources.ts';
+import { profileText, type Profile } from './text.ts';
+import { timeColumns } from './times.ts';
+import type { MachineLimits } from './rates.ts';
+
+declare const PERPETUUM_VERSION: string;
+
+type CollectorOptions = {
+  /** The output directory, as the user named it. */
+  readonly directory: string;
+  readonly model: string;
+  readonly hosts: number;
+  readonly print: (text: string, profile: Profile) => void;
+  readonly warn: (text: string) => void;
+};
+
+async function writeFiles(
+  { directory, hosts, model }: CollectorOptions,
+  profile: Profile,
+  threads: readonly RankProfile[],
+): Promise<void> {
+  const lanes = lanesOf(threads, hosts);
+  const exporter = `perpetuum ${PERPETUUM_VERSION}`;
+  const files = {
+    'index.html': profilePage({ model, profile, lanes }),
+    'threads.cpuprofile': JSON.stringify(cpuProfileOf(lanes)),
+    'threads.speedscope.json': JSON.stringify(speedscopeOf(lanes, model, exporter)),
+  };
+  const written = Object.entries(files).map(([name, text]) => {
+    const path = join(directory, name);
+    return writeWhole(path, path, [text]);
+  });
+  await Promise.all(written);
+}
+
+function profileOf(
+  threads: readonly RankProfile[],
+  hosts: number,
+  machine: MachineLimits,
+): Profile {
+  const began = Math.min(...threads.map(({ beganMs }) => beganMs));
+  const ended = Math.max(...threads.map(({ endedMs }) => endedMs));
+  return {
+    seconds: (ended - began) / 1000,
+    hosts,
+    times: timeColumns(threads),
+    kernels: kernelRows(threads, machine),
+  };
+}
+
+/** Measures the machine first, before anything else runs. @throws ERR_CONFIG when the folder does not exist */
+export async function openCollector(options: CollectorOptions): Promise<Watcher> {
+  const { directory, hosts, print, warn } = options;
+  await makeFolder(directory).catch((cause: unknown) => {
+    throw writeFailure(`--profile=${directory}`, cause, 'name another folder');
+  });
+  const machine = await knownLimits();
+  const threads: RankProfile[] = [];
+  const sourceOf = openSources(process.cwd());
+  return {
+    event(rank, event) {
+      if (event.kind !== 'profile') return;
+      // Thread names are unique only within a host.
+      const whomOf = (whom: string) =>
+        hosts > 1 && whom.startsWith('worker') ? `rank ${rank}, ${whom}` : whom;
+      const waits = event.waits.map(({ whom, ms }) => ({ whom: whomOf(whom), ms }));
+      // Resolve source maps while the hosts shut down: both take about the same time.
+      threads.push(withSources({ ...event, waits, rank }, sourceOf));
+    },
+    fault: () => undefined,
+    async end() {
+      if (threads.length === 0) return warn('no profile: the run did not come to its end');
+      const profile = profileOf(threads, hosts, machine);
+      print(profileText(profile), profile);
+      await writeFiles(options, profile, threads);
+    },
+  };
+}

@@ -1,0 +1,119 @@
+// Prints a profile as text: where the time went, and the kernels compared with the limits of the machine. Pure.
+import { bytesText, secondsText, tableText } from '../../base/format.ts';
+import { countText } from '../../models/metrics/words.ts';
+import type { KernelRow } from './kernel-rows.ts';
+import { roleNames } from './lanes.ts';
+import type { Limit } from './roofline.ts';
+import type { TimeColumn } from './times.ts';
+
+export type Profile = {
+  /** Time since the first thread began. */
+  readonly seconds: number;
+  readonly hosts: number;
+  readonly times: readonly TimeColumn[];
+  readonly kernels: readonly KernelRow[];
+};
+
+/** Kernels and causes with a smaller share of the time are left out or combined. */
+const leastShare = 0.005;
+/** Number of kernels that are always listed, even with a small share. */
+const kernelsLeast = 3;
+const none = '–';
+
+/** Below this share of its nearest limit, a kernel is bound by something else, such as dependency chains. */
+const nearShare = 0.01;
+
+const percent = (share: number) => `${(100 * share).toFixed(1)} %`;
+const rate = (value: number) => (value === 0 ? none : value.toFixed(value < 10 ? 2 : 1));
+
+function columnName({ role, threads }: TimeColumn): string {
+  return threads === 1 ? roleNames[role][0] : `${threads} ${roleNames[role][1]}`;
+}
+
+/** Row names of the table, sorted by the time that workers spend on each, descending. */
+function timeNames(columns: readonly TimeColumn[]): readonly string[] {
+  const all = new Set(columns.flatMap(({ rows }) => rows.map(({ name }) => name)));
+  const sizes = (name: string) => columns.map((column) => shareOf(column, name));
+  const bySize = (a: string, b: string) => {
+    const [own, other] = [sizes(a), sizes(b)];
+    return other[0]! - own[0]! || Math.max(...other) - Math.max(...own);
+  };
+  return [...all].filter((name) => Math.max(...sizes(name)) >= leastShare).sort(bySize);
+}
+
+function shareOf({ ms, rows }: TimeColumn, name: string): number {
+  return (rows.find((row) => row.name === name)?.ms ?? 0) / ms;
+}
+
+export const timeHeads = ({ times }: Profile) => ['time of each thread', ...times.map(columnName)];
+
+export function timeCells({ times }: Profile): readonly (readonly string[])[] {
+  return timeNames(times).map((name) => [
+    name,
+    ...times.map((column) => {
+      const share = shareOf(column, name);
+      return share < 0.0005 ? '' : percent(share);
+    }),
+  ]);
+}
+
+/** A kernel is reported as above a limit only beyond this share. The margin allows for measurement noise. */
+const aboveShare = 1.2;
+
+/**
+ * Formats a kernel's share of its limit. The share may exceed 100 %, because the cost estimate assumes that all bytes
+ * come from main memory, and that matrix products skip no zeros.
+ */
+function limitText({ share, by }: Limit): string {
+  if (share < nearShare) return 'under 1 %';
+  if (share <= aboveShare) return `${Math.round(100 * share)} % ${by}`;
+  return by === 'arithmetic' ? 'over 100 %: skips zeros' : 'over 100 %: in caches';
+}
+
+const cells = ({ name, own, calls, seconds, share, cost }: KernelRow): readonly string[] => [
+  own ? `${name} (own)` : name,
+  countText(calls),
+  seconds.toFixed(2),
+  percent(share),
+  ...(cost === undefined
+    ? [none, none, none, none, none]
+    : [
+        bytesText(cost.bytes),
+        countText(Math.round(cost.operations / 1e6)),
+        rate(cost.gigabytesPerSecond),
+        rate(cost.gigaoperationsPerSecond),
+        limitText(cost.limit),
+      ]),
+];
+
+export const kernelHeads: readonly string[] = [
+  'kernel',
+  'calls',
+  'seconds',
+  'share',
+  'moved',
+  'Mflop',
+  'GB/s',
+  'Gflop/s',
+  'of the limit',
+];
+
+export function kernelCells({ kernels }: Profile): readonly (readonly string[])[] {
+  // A program's own kernels are always listed, since their author looks for them.
+  const isShown = ({ share, own }: KernelRow, i: number) =>
+    i < kernelsLeast || share >= leastShare || own;
+  const shown = kernels.filter(isShown);
+  const others = kernels.filter((row, i) => !isShown(row, i));
+  const seconds = others.reduce((sum, row) => sum + row.seconds, 0);
+  const share = others.reduce((sum, row) => sum + row.share, 0);
+  const rest = [`${others.length} others`, '', seconds.toFixed(2), percent(share)];
+  return [...shown.map(cells), ...(others.length > 0 ? [rest] : [])];
+}
+
+export function profileText(profile: Profile): string {
+  const { seconds, hosts } = profile;
+  const where = hosts > 1 ? ` on ${hosts} hosts` : '';
+  const head = `profile of ${secondsText(seconds)}${where}\n\n`;
+  const times = tableText([timeHeads(profile), ...timeCells(profile)]);
+  return `${head}${times}\n${tableText([kernelHeads, ...kernelCells(profile)])}`;
+}

@@ -1,0 +1,25 @@
+// Exports the data of the figures as CSV or JSON, with one record per data point.
+import { csvCell } from '../../base/files/csv.ts';
+import type { Shown } from './page.ts';
+
+/** Rounds to 9 significant digits, which removes floating-point noise. */
+const plain = (value: string | number) =>
+  typeof value === 'string' ? value : Number(value.toPrecision(9));
+
+/** CSV, or JSON if the file's name ends in .json. */
+export function dataText(all: readonly Shown[], file: string): string {
+  const rows = all.flatMap(({ figure, drawn }) =>
+    drawn instanceof Error
+      ? []
+      : drawn.charts
+          .flatMap(({ data }) => data)
+          .map(({ x, y, ...datum }) => {
+            return { figure: figure.id, ...datum, x: plain(x), y: plain(y) };
+          }),
+  );
+  if (file.endsWith('.json')) return `${JSON.stringify(rows, null, 1)}\n`;
+  const lines = rows.map(({ figure, chart, series, seed = '', x, y }) =>
+    [figure, chart, series, seed, x, y].map((cell) => csvCell(String(cell), true)).join(','),
+  );
+  return `${['figure,chart,series,seed,x,y', ...lines].join('\n')}\n`;
+}

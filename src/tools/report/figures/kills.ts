@@ -1,0 +1,68 @@
+// The objective against time, with and without killed hosts. Both runs should end with the same model.
+import { lastItem } from '../../../base/assert.ts';
+import { lineChart } from '../chart/lines.ts';
+import { linear } from '../../../base/chart/scale.ts';
+import { words, type Drawn, type Extent, type Figure, type Look } from '../figure.ts';
+import { doneOf, progressOf, type Results, type Run } from '../run.ts';
+
+const names = ['no host is killed', 'three are killed'] as const;
+
+/** The runs with and without kills. */
+function runsOf({ quick, data }: Extent): readonly Run[] {
+  const trees = quick ? 50 : 400;
+  const options = `--trees ${trees} --threads 1 --checkpoint state --every 0.5s`;
+  const job = [...words('--local 3 -- train boosting'), data('a9a.gz'), ...words(options)];
+  const after = [0.25, 0.5, 0.75].map((share) => Math.round(share * trees));
+  return [[], after].map((kills, i): Run => {
+    const label = `three real hosts, ${names[i]}`;
+    return { args: ['launch', ...job], label, cost: quick ? 5 : 20, timed: 'alone', kills };
+  });
+}
+
+function draw(extent: Extent, results: Results): Drawn {
+  const runs = runsOf(extent).map((run, i) => {
+    const lines = results.of(run);
+    const points = progressOf(lines).flatMap(({ sinceStart: x, objective: y }) =>
+      x === undefined || y === undefined ? [] : [{ x, y }],
+    );
+    return { name: names[i]!, look: i as Look, runs: [{ points }], points, done: doneOf(lines) };
+  });
+  const [calm, hit] = runs.map(({ done }) => done);
+  const [calmEnd, hitEnd] = runs.map(({ points }) => lastItem(points).x);
+  const isShown = calm!.modelHash === hit!.modelHash;
+  const all = runs.flatMap(({ points }) => points);
+  const [xs, ys] = [all.map(({ x }) => x), all.map(({ y }) => y)];
+  return {
+    finding: isShown
+      ? 'After three killed hosts the model has the same bits'
+      : 'After three killed hosts the model differs',
+    detail:
+      `The training began again ${hit!.restarts ?? 0} times from its last state, saved twice a second, and took ` +
+      `${hitEnd!.toFixed(1)} s in place of ${calmEnd!.toFixed(1)} s. What was not saved yet is done again: there the curve steps back.`,
+    isShown,
+    charts: [
+      lineChart({
+        id: 'kills',
+        title: 'three processes of one thread',
+        x: { label: 'seconds since the start', scale: linear({ from: 0, to: Math.max(...xs) }) },
+        y: {
+          label: 'objective',
+          scale: linear({ from: Math.min(...ys), to: Math.max(...ys) }),
+        },
+        series: runs,
+      }),
+    ],
+  };
+}
+
+export const killedHosts = (extent: Extent): Figure => ({
+  id: 'kills',
+  claim: 'A lost host costs the time since the last state, not the training.',
+  rule: 'both models have the same bits',
+  measure: 'real time',
+  method:
+    'Three host processes on this machine. One after the other is killed, after a quarter, half and three quarters of the trees.',
+  varied: 'one run without kills',
+  runs: runsOf(extent),
+  draw: (results) => draw(extent, results),
+});

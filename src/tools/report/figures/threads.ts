@@ -1,0 +1,124 @@
+// Speed-up of training on all cores of this machine. The baselines are probes that only compute or only read memory,
+// because threads share hardware and cannot reach a linear speed-up.
+import { lastItem } from '../../../base/assert.ts';
+import { barChart } from '../chart/bars.ts';
+import { seedsText, words, type Datum, type Drawn, type Extent, type Figure } from '../figure.ts';
+import { doneOf, type Results, type Run } from '../run.ts';
+import { spreadOf, spreadText } from '../spread.ts';
+import type { Rates } from '../../profiler/rates.ts';
+
+/** Each job runs for a second or more, so that the 0.1 s for starting threads hardly affects the speed-up. */
+const jobsOf = ({ quick, data }: Extent) =>
+  [
+    ['lda', data('sotu.tsv.gz'), ...words('--topics 100 --passes 60')],
+    ['random-forest', data('a9a.gz'), '--trees', quick ? '30' : '100'],
+    ['kmeans', data('a9a.gz'), '--clusters', '500'],
+  ]
+    .slice(0, quick ? 2 : 3)
+    .map((args) => ({ name: args[0]!, args }));
+
+const ceilings = [
+  { name: 'computing', rate: 'operations' },
+  { name: 'memory', rate: 'randomLoads' },
+] as const satisfies readonly { name: string; rate: keyof Rates }[];
+
+/** Speed-up that training must reach, relative to the speed-up of the compute probe. */
+const least = 0.75;
+
+const roundsOf = ({ quick }: Extent) => (quick ? [1] : [1, 2, 3, 4]);
+
+const runOf = (
+  { threads }: Extent,
+  { name, args }: ReturnType<typeof jobsOf>[number],
+  count: number,
+  round: number,
+): Run => ({
+  args: ['train', ...args, ...words(`--threads ${count} --seed ${round}`)],
+  label: `${name} on ${count} of ${threads} threads`,
+  cost: 2,
+  timed: 'alone',
+});
+
+function draw(extent: Extent, results: Results): Drawn {
+  const { threads } = extent;
+  const timeOf = (run: Run) => doneOf(results.of(run)).seconds.train;
+  const machine = ceilings.map(({ name, rate }) => {
+    return { name, values: results.machine.map(({ one, all }) => all[rate] / one[rate]) };
+  });
+  const trained = jobsOf(extent).map((job) => ({
+    name: job.name,
+    values: roundsOf(extent).map(
+      (round) => timeOf(runOf(extent, job, 1, round)) / timeOf(runOf(extent, job, threads, round)),
+    ),
+  }));
+  const all = [...machine, ...trained];
+  const spreads = all.map(({ name, values }) => ({ name, ...spreadOf(values) }));
+  const computing = spreads[0]!;
+  const [worst, ...others] = spreads.slice(ceilings.length).sort((a, b) => a.middle - b.middle);
+  const text = (value: number) => value.toFixed(2);
+  const each = spreads.map((own) => `${own.name} ${spreadText(own, text)}`);
+  const busy = ' Other programs took some of the cores meanwhile: repeat it when they are idle.';
+  const missing = (own: readonly unknown[]) => own.map(() => undefined);
+  return {
+    finding:
+      `${threads} threads train ${text(worst!.middle)} to ${text(lastItem(others).middle)} times as fast as one; ` +
+      `computing alone they are ${text(computing.middle)} times as fast`,
+    detail:
+      `Times as fast as on one thread: ${each.join(', ')}.` +
+      (computing.low < 0.75 * computing.high ? busy : ''),
+    isShown: worst!.middle >= least * computing.middle,
+    charts: [
+      {
+        ...barChart({
+          id: 'threads',
+          title: `${threads} threads against one`,
+          labels: ['work', 'times as fast'],
+          groups: all.map(({ name }) => name),
+          series: [
+            {
+              name: 'what this machine gives',
+              look: 0,
+              values: [...machine.map(({ values }) => values), ...missing(trained)],
+            },
+            {
+              name: 'training',
+              look: 2,
+              values: [...missing(machine), ...trained.map(({ values }) => values)],
+            },
+          ],
+          seeds: [],
+        }),
+        data: all.flatMap(({ name: x, values }) =>
+          values.map((y, i): Datum => ({
+            chart: 'threads',
+            series: 'speed-up',
+            seed: i + 1,
+            x,
+            y,
+          })),
+        ),
+      },
+    ],
+  };
+}
+
+export function speedByThreads(extent: Extent): Figure {
+  const { threads } = extent;
+  const rounds = roundsOf(extent);
+  return {
+    id: 'threads',
+    draw: (results) => draw(extent, results),
+    rule: `each training gains at least ${least} of what pure computation does`,
+    measure: 'real time',
+    claim: 'Training uses the cores that a machine has.',
+    method:
+      'Real time, loading not counted. Two probes run on one thread and on all: multiply-adds in registers, ' +
+      'and reads from random places in memory.',
+    varied: `--threads 1 and ${threads}; seeds ${seedsText(rounds)}`,
+    runs: rounds.flatMap((round) =>
+      jobsOf(extent).flatMap((job) =>
+        [threads, 1].map((count) => runOf(extent, job, count, round)),
+      ),
+    ),
+  };
+}

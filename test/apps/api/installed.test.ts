@@ -1,0 +1,143 @@
+// The library as programs use it: installed, and inside a file that a bundler made; each in an empty folder.
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { build } from 'esbuild';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { built, packageFolder, startScript, withFolder } from '../../helpers/command.ts';
+import { all } from '../../helpers/long.ts';
+
+const program = `
+import { Lasso, load, train } from ${JSON.stringify(built('index.js'))};
+const [, , data, out] = process.argv;
+async function main() {
+  if (out !== undefined) {
+    const { objective } = await train({ model: 'logistic', data, threads: 1 });
+    const model = await new Lasso({ threads: 1 }).fit([{ a: 1, b: 1 }, { a: 2, b: 2 }], 'b');
+    await model.save(out);
+    console.log(objective > 0);
+  } else {
+    const model = await load(data);
+    console.log(typeof model.predictOne({ a: 1 }));
+  }
+}
+main();
+`;
+
+for (const format of ['esm', 'cjs'] as const) {
+  test(`bundled as ${format}: finds kernels and threads in itself`, async () => {
+    await withFolder(async (folder) => {
+      const outfile = join(folder, format === 'esm' ? 'program.mjs' : 'program.cjs');
+      const stdin = { contents: program, resolveDir: folder };
+      const { warnings } = await build({
+        stdin,
+        outfile,
+        format,
+        bundle: true,
+        platform: 'node',
+        logLevel: 'silent',
+      });
+      assert.equal(
+        warnings.filter(({ id }) => id !== 'empty-import-meta'),
+        [],
+      );
+      const data = join(folder, 'data.csv');
+      const text = Array.from({ length: 40 }, (_, i) => `${i % 7},${i % 2}\n`).join('');
+      // Threads load the files that read this when they need them.
+      writeFileSync(data, `\ufeff${text}`, 'utf16le');
+      const model = join(folder, 'model');
+      const trained = await startScript(outfile, [data, model], folder).ended;
+      assert.equal([trained.code, trained.out, trained.err], [0, 'true\n', '']);
+      const loaded = await startScript(outfile, [model], folder).ended;
+      assert.equal([loaded.code, loaded.out, loaded.err], [0, 'number\n', '']);
+    });
+  });
+}
+
+test('bundled without the copies: says how to leave the package out', async () => {
+  await withFolder(async (folder) => {
+    const outfile = join(folder, 'program.mjs');
+    const stdin = { contents: program, resolveDir: folder };
+    const external = ['./embedded.js'];
+    await build({ stdin, outfile, external, format: 'esm', bundle: true, platform: 'node' });
+    const { code, err } = await startScript(outfile, [], folder).ended;
+    assert.is(code, 1);
+    assert.match(err, 'SystemError: a file of the package perpetuum is not beside its code');
+    assert.match(err, '--external:perpetuum');
+  });
+});
+
+/** Runs a program to its end; `npm` and the like are scripts on Windows. */
+function run(cwd: string, command: string, ...args: string[]): string {
+  const shell = process.platform === 'win32' && command === 'npm';
+  const done = spawnSync(command, args, { cwd, shell, encoding: 'utf8', timeout: 1_200_000 });
+  assert.is(done.status, 0, `${command} ${args.join(' ')}: ${done.stderr}`);
+  return done.stdout;
+}
+
+const node = (cwd: string, ...args: string[]) => run(cwd, process.execPath, ...args);
+const npmInstall = ['install', '--no-audit', '--no-fund', '--loglevel=error'];
+
+const typed = `
+import { Lasso, type LassoModel } from 'perpetuum';
+async function main(): Promise<void> {
+  const model: LassoModel = await new Lasso({ lambda: 0.01, threads: 1 }).fit([[1], [2]], [1, 2]);
+  console.log(String((await model.predict([[1]])).length)); // Deno colours numbers
+}
+void main();
+`;
+
+/** Minutes: the tools come from the registry. */
+function testInstalled(): Promise<void> {
+  return withFolder((folder) => {
+    const project = join(folder, 'project');
+    mkdirSync(project);
+    writeFileSync(join(project, 'package.json'), '{ "private": true }\n');
+    const archive = run(project, 'npm', 'pack', packageFolder, '--ignore-scripts', '--silent');
+    run(project, 'npm', ...npmInstall, `./${archive.trim()}`, 'tsx@4', 'vite@8');
+
+    const command = join(project, 'node_modules/perpetuum/build/perpetuum.mjs');
+    const data = join(project, 'node_modules/perpetuum/examples/data/a9a.gz');
+    const trained = node(project, command, 'train', 'mlr', data, '--passes', '2', '--json');
+    assert.match(trained, '"event":"done"');
+
+    const javascript = typed.replace(/, type \w+|: [\w<>]+(?= =|\))|: Promise<void>/g, '');
+    writeFileSync(join(project, 'program.mjs'), javascript);
+    const required = javascript.replace(/import (.*) from (.*);/, 'const $1 = require($2);');
+    writeFileSync(join(project, 'program.cjs'), required);
+    for (const name of ['program.mts', 'program.cts']) writeFileSync(join(project, name), typed);
+    for (const name of ['program.mjs', 'program.cjs']) assert.is(node(project, name), '1\n', name);
+    const types = ['--typeRoots', join(packageFolder, 'node_modules/@types'), '--types', 'node'];
+    const checks = ['--noEmit', '--strict', '--target', 'es2022', '--module', 'nodenext', ...types];
+    const compiler = join(packageFolder, 'node_modules/typescript/bin/tsc');
+    node(project, compiler, ...checks, 'program.mts', 'program.cts');
+    assert.is(node(project, 'node_modules/tsx/dist/cli.mjs', 'program.mts'), '1\n', 'tsx');
+
+    run(project, 'npm', ...npmInstall, 'deno@2', 'bun@1');
+    for (const [name, ...how] of [['deno', 'run', '--allow-all'], ['bun']] as const) {
+      const runtime = join(project, 'node_modules/.bin', name);
+      assert.is(run(project, runtime, ...how, 'program.mjs'), '1\n', name);
+    }
+
+    const settings = { ssr: { noExternal: true }, build: { ssr: 'program.mjs' }, logLevel: 'warn' };
+    const text = `export default ${JSON.stringify(settings)};\n`;
+    writeFileSync(join(project, 'vite.config.mjs'), text);
+    node(project, 'node_modules/vite/bin/vite.js', 'build');
+    const empty = join(folder, 'empty');
+    renameSync(join(project, 'dist'), empty);
+    const [bundle = ''] = ['program.mjs', 'program.js'].filter((name) =>
+      existsSync(join(empty, name)),
+    );
+    assert.is(node(empty, bundle), '1\n', 'vite');
+  });
+}
+
+if (all) {
+  test(
+    'installed from an archive: the command, modules of both kinds, tsx, Deno, Bun, Vite',
+    testInstalled,
+  );
+}
+
+test.run();

@@ -1,0 +1,93 @@
+// Rows without a label are left out of trainings and scores, for classes and for numbers, as on the command line.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import {
+  close,
+  crossValidate,
+  Dml,
+  gridSearch,
+  Lasso,
+  Logistic,
+  NeighboursRegressor,
+  RandomForest,
+  type Cell,
+} from '../../../src/index.ts';
+
+const options = { threads: 2 };
+const gaps = { null: null, undefined, NaN, 'an empty text': '', NA: 'NA', '?': '?' };
+
+/** Every fifth row has no label: `gap` stands there. */
+function rowsWith(gap: Cell) {
+  return Array.from({ length: 60 }, (_, i) => {
+    const [a, b] = [i % 7, i % 3];
+    const known = i % 5 !== 0;
+    return { a, b, kind: known ? (a > 3 ? 'high' : 'low') : gap, size: known ? 2 * a + b : gap };
+  });
+}
+
+for (const [name, gap] of Object.entries(gaps)) {
+  test(`without a label: ${name}, in rows and beside them`, async () => {
+    const all = rowsWith(gap);
+    const rows = all.map(({ a, b, kind }) => ({ a, b, kind }));
+    const known = rows.filter((_, i) => i % 5 !== 0);
+    const X = rows.map(({ a, b }) => [a, b]);
+    const kinds = rows.map(({ kind }) => kind) as string[];
+    const sizes = all.map(({ size }) => size) as number[];
+    const [ofRows, beside, ofNumbers, alone] = await Promise.all([
+      new Logistic(options).fit(rows, 'kind'),
+      new Logistic(options).fit(
+        rows.map(({ a, b }) => ({ a, b })),
+        kinds,
+      ),
+      new Logistic(options).fit(X, kinds),
+      new Logistic(options).fit(known, 'kind'),
+    ]);
+    for (const model of [ofRows, beside, ofNumbers]) {
+      assert.equal(model.classes, ['high', 'low']);
+      assert.match(model.summary.notes.join(), /12 rows have no label and are left out/);
+      assert.equal(model.weights, alone.weights);
+    }
+    const scores = await alone.score(known);
+    assert.equal(await ofRows.score(rows), scores);
+    assert.equal(
+      await ofRows.score(
+        X.map(([a, b]) => ({ a, b })),
+        kinds,
+      ),
+      scores,
+    );
+    assert.equal(await ofNumbers.score(X, kinds), scores);
+    const sized = all.map(({ a, b, size }) => ({ a, b, size }));
+    const line = await new Lasso(options).fit(sized, 'size');
+    const flat = await new Lasso(options).fit(X, sizes);
+    assert.equal(flat.coefficients, line.coefficients);
+    assert.ok((await line.score(sized))['r2']! > 0.99);
+    assert.equal(await flat.score(X, sizes), await line.score(sized));
+  });
+}
+
+test('without a label: folds and grids of every kind of model have finite scores', async () => {
+  const rows = rowsWith(null);
+  const folds = { folds: 3 };
+  const models = [
+    crossValidate(new RandomForest({ ...options, trees: 5 }), rows, 'kind', folds),
+    crossValidate(new NeighboursRegressor(options), rows, 'size', folds),
+    crossValidate(new Dml({ ...options, passes: 2 }), rows, 'kind', folds),
+  ];
+  for (const scores of await Promise.all(models)) {
+    for (const score of scores) assert.ok(Object.values(score).every(Number.isFinite));
+  }
+  const found = await gridSearch(new Lasso(options), { lambda: [10, 0.01] }, rows, 'size', folds);
+  assert.is(found.params.lambda, 0.01);
+});
+
+test('a wrong value is reported with its place among all rows', async () => {
+  const refused = (fit: Promise<unknown>) => fit.then(() => 'nothing', String);
+  const X = [[1], [2], [Infinity]];
+  assert.match(await refused(new Lasso().fit(X, [null, 1, 2])), /X\[2\]\[0\] must be a finite/);
+  assert.match(await refused(new Lasso().fit([[1], [2]], [null, Infinity])), /y\[1\] must be/);
+  assert.match(await refused(new Logistic().fit([[1], [2]], [null, null])), /y must have labels/);
+});
+
+test.after(close);
+test.run();

@@ -1,0 +1,142 @@
+// Each metric has one definition, that of scikit-learn, whichever model or search reports it.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Estimator } from '../../../src/apps/api/selection.ts';
+import { createPrng } from '../../../src/base/prng.ts';
+import {
+  close,
+  crossValidate,
+  Dnn,
+  ElasticNet,
+  gridSearch,
+  Logistic,
+  Mlr,
+  Neighbours,
+  RandomForest,
+} from '../../../src/index.ts';
+import type { Metrics } from '../../../src/models/core/options.ts';
+import { judgeClasses } from '../../helpers/judge-classes.ts';
+import { refusalOf } from '../../helpers/refusal.ts';
+
+const options = { threads: 1 };
+const prng = createPrng(4);
+const X = Array.from({ length: 120 }, () => [prng.uniform(), prng.uniform()]);
+const y = X.map(([a]) => (a! + prng.uniform() > 1 ? 'yes' : 'no'));
+/** The loss of a row whose class has probability 0. */
+const clipped = -Math.log(Number.EPSILON);
+
+const near = (value: number | undefined, expected: number, what: string, tolerance = 1e-9) =>
+  assert.ok(Math.abs((value ?? NaN) - expected) < tolerance, `${what}: ${value}, not ${expected}`);
+
+test('log loss: that of the probabilities that the model gives, also where they are 0', async () => {
+  const [rows, labels] = [X.slice(60), y.slice(60)];
+  for (const estimator of [
+    new RandomForest({ ...options, trees: 3 }),
+    new Neighbours({ ...options, votes: 'equal', neighbours: 2 }),
+  ]) {
+    const model = await estimator.fit(X.slice(0, 60), y.slice(0, 60));
+    const probabilities = await model.predictProbabilities(rows);
+    const right = probabilities.map((all, i) => all[model.classes.indexOf(labels[i]!)]!);
+    assert.ok(right.includes(0));
+    const sum = right.reduce((all, p) => all + Math.min(clipped, -Math.log(p)), 0);
+    near((await model.score(rows, labels))['logLoss'], sum / rows.length, 'log loss');
+  }
+});
+
+test('log loss: out of bag, the one tree of a forest is right or gives probability 0', async () => {
+  const { summary } = await new RandomForest({ ...options, trees: 1 }).fit(X, y);
+  const { outOfBagAccuracy = NaN, outOfBagLogLoss } = summary.metrics;
+  near(outOfBagLogLoss, (1 - outOfBagAccuracy) * clipped, 'log loss');
+});
+
+test('scores of a training: kernels compute those of `score` on the same rows', async () => {
+  for (const estimator of [
+    new Dnn({ ...options, passes: 3 }),
+    new Logistic(options),
+    new Mlr(options),
+  ]) {
+    const model = await estimator.fit(X, y);
+    const scores = await model.score(X, y);
+    const { trainAccuracy, trainLogLoss = scores['logLoss'] } = model.summary.metrics;
+    near(trainAccuracy, scores['accuracy']!, 'accuracy');
+    // Probabilities are f32.
+    near(trainLogLoss, scores['logLoss']!, 'log loss', 1e-6);
+  }
+});
+
+test('unknown classes: each counts, for arrays and for tables', async () => {
+  const labels = ['a', 'a', 'b', 'b', 'd', 'c', 'c'];
+  const numbers = [0, 0, 1, 1, 0, 0, 1].map((x) => [x]);
+  const table = labels.map((kind, i) => ({ x: numbers[i]![0]!, kind }));
+  const nearest = new Neighbours({ ...options, votes: 'equal', neighbours: 1 });
+  const ofArrays = await nearest.fit(numbers.slice(0, 4), labels.slice(0, 4));
+  const ofTable = await nearest.fit(table.slice(0, 4), 'kind');
+  for (const report of [await ofArrays.report(numbers, labels), await ofTable.report(table)]) {
+    assert.equal(
+      report.classes.map(({ label }) => label),
+      ['a', 'b', 'c', 'd'],
+    );
+    assert.equal(report.confusion?.map(String), ['2,0,0,0', '0,2,0,0', '1,1,0,0', '1,0,0,0']);
+    assert.is(report.unknown, 3);
+    near(report.balancedAccuracy, 2 / 4, 'balanced accuracy');
+    near(report.macroF1, (4 / 6 + 4 / 5) / 4, 'macro F1');
+    near(report.logLoss, (3 * clipped) / 7, 'log loss');
+  }
+});
+
+test('a class that a fold lacks: it counts in macro F1 if it is predicted, and not in balanced accuracy', () => {
+  const [truth, best] = [Int32Array.of(0, 0, 1, 1), Int32Array.of(0, 2, 1, 1)];
+  const report = judgeClasses({ classes: ['a', 'b', 'c', 'd'], truth, best });
+  near(report?.macroF1, (2 / 3 + 1 + 0) / 3, 'macro F1');
+  near(report?.balancedAccuracy, (1 / 2 + 1) / 2, 'balanced accuracy');
+});
+
+test('folds: the error names the class whose only row is held out', async () => {
+  const labels = X.map((_, i) => (i === 7 ? 'bad' : 'good'));
+  const refusal = await refusalOf(() => crossValidate(new Logistic(options), X, labels));
+  assert.match(refusal, /^ERR_DATA fold 1 .*1 row of "bad"/);
+});
+
+test('a grid over losses: r2 decides, and a loss that not all share is refused', async () => {
+  const sizes = X.map(([a, b]) => 1 + 9 * a! + b! / 10);
+  const search = (by: { readonly by?: string }) =>
+    gridSearch(new ElasticNet(options), { loss: ['gamma', 'squared'] }, X, sizes, {
+      folds: 2,
+      ...by,
+    });
+  assert.equal((await search({})).params, { loss: 'squared' });
+  assert.match(await refusalOf(() => search({ by: 'deviance' })), /^ERR_CONFIG .*deviance.*loss/);
+});
+
+type Params = { readonly delta?: number; readonly depth?: number };
+
+/** A model whose metrics follow from its options and the first label of a fold. */
+const fakeModel = (
+  score: (params: Params, label: string) => Metrics,
+  params: Params = {},
+): Estimator<Params, { score(X: unknown, y: readonly string[]): Promise<Metrics> }> => ({
+  params,
+  clone: (changes) => fakeModel(score, { ...params, ...changes }),
+  fit: () => Promise.resolve({ score: (_, labels) => Promise.resolve(score(params, labels[0]!)) }),
+});
+
+test('a grid: a loss decides only if it is the same for all, and NaN never wins', async () => {
+  const huber = fakeModel(({ delta = 1, depth = 1 }) => ({
+    huberLoss: delta * depth,
+    r2: delta * depth,
+  }));
+  assert.equal((await gridSearch(huber, { delta: [0.1, 1] }, X, y)).params, { delta: 1 });
+  assert.equal((await gridSearch(huber, { depth: [NaN, 2, 1] }, X, y)).params, { depth: 1 });
+});
+
+test('a grid: a metric that some folds lack is averaged over the others', async () => {
+  const model = fakeModel(({ depth = 0 }, label) => (label === 'yes' ? { auc: depth } : {}));
+  const found = await gridSearch(model, { depth: [1, 2] }, X, y, { by: 'auc', folds: 120 });
+  assert.equal(
+    found.results.map(({ metrics }) => metrics),
+    [{ auc: 1 }, { auc: 2 }],
+  );
+});
+
+test.after(() => close());
+test.run();

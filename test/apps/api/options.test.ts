@@ -1,0 +1,139 @@
+// Names of options in a program: unknown ones raise a warning, and messages spell options as the program does.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import {
+  close,
+  gridSearch,
+  Lasso,
+  Lda,
+  Logistic,
+  RandomForest,
+  Svm,
+  train,
+} from '../../../src/index.ts';
+import { inPrograms } from '../../../src/apps/api/spelling.ts';
+import { trainable } from '../../helpers/registry.ts';
+
+/** Warnings while `body` runs. */
+async function warningsOf(body: () => unknown): Promise<string[]> {
+  const warnings: string[] = [];
+  const listen = (warning: Error) => void warnings.push(warning.message);
+  process.on('warning', listen);
+  try {
+    await body();
+    await new Promise((resolve) => setImmediate(resolve));
+  } finally {
+    process.off('warning', listen);
+  }
+  return warnings;
+}
+
+const X = Array.from({ length: 30 }, (_, i) => [i % 7, i % 4]);
+const y = X.map(([a = 0]) => (a > 3 ? 'high' : 'low'));
+const odd = (options: object) => options as { readonly threads?: number };
+
+test('unknown options are named once, with the nearest known one; the program goes on', async () => {
+  const warnings = await warningsOf(async () => {
+    const forest = new RandomForest(odd({ nEstimators: 3, n_jobs: 1, min_leaf: 2 }));
+    await new RandomForest(odd({ nEstimators: 3, threads: 1, trees: 2 })).fit(X, y);
+    forest.clone();
+    await gridSearch(
+      new RandomForest({ threads: 1, trees: 2 }),
+      { maxDepth: [1, 2] } as object,
+      X,
+      y,
+      {
+        folds: 2,
+      },
+    );
+    void new Logistic(odd({ C: 1, lamda: 1, alpha: undefined }));
+    void new Logistic(odd({ constructor: 1 }));
+  });
+  const [first = ''] = warnings;
+  assert.match(
+    first,
+    /^random-forest has no option nEstimators, which is ignored: did you mean trees\?$/,
+  );
+  const pairs = warnings.map((text) =>
+    /option (\S+?),.*(?:mean (\w+)|: it has)/.exec(text)?.slice(1),
+  );
+  assert.equal(pairs, [
+    ['nEstimators', 'trees'],
+    ['n_jobs', 'threads'],
+    ['min_leaf', 'minLeaf'],
+    ['maxDepth', 'depth'],
+    ['C', 'lambda'],
+    ['lamda', 'lambda'],
+    ['constructor', undefined],
+  ]);
+});
+
+test('a column that hides another by its unit is named once, unless the program has decided', async () => {
+  const rows = (income: number) =>
+    Array.from({ length: 40 }, (_, i) => ({ age: i % 17, income: income * (i % 7), owed: i % 5 }));
+  const warnings = await warningsOf(async () => {
+    const fit = (options: object, income: number) =>
+      new Lasso({ threads: 1, ...options }).fit(rows(income), 'owed');
+    await fit({}, 10);
+    await fit({ standardize: true }, 9000);
+    await fit({ standardize: false }, 9000);
+    await fit({ lambda: 1 }, 9000);
+    await fit({}, 9000);
+    await fit({}, 9000);
+  });
+  assert.is(warnings.length, 1);
+  assert.match(warnings[0]!, /^lasso: "income" varies \d+ times as much as "age"/);
+});
+
+test('known options raise no warning', async () => {
+  const warnings = await warningsOf(() => {
+    void new Lda({ topics: 3, stopWords: 'none', minDocuments: 1 });
+    void new Lasso({ lambda: 1, seed: 3, table: { drop: ['id'] }, signal: AbortSignal.abort() });
+  });
+  assert.equal(warnings, []);
+});
+
+test('messages spell options as the program does', () => {
+  const pairs = {
+    'which --calibration-folds 5 does in training': 'which calibrationFolds: 5 does in training',
+    'use --solver als, or a --depth or a larger --min-leaf':
+      "use solver: 'als', or a depth or a larger minLeaf",
+    'train it with --no-standardize': 'train it with standardize: false',
+    '--solver batch needs --lambda > 0': "solver: 'batch' needs lambda > 0",
+    '; --numeric, --categorical or --text takes a column in':
+      '; table.numeric, table.categorical or table.text takes a column in',
+    '--out model cannot be written': 'model cannot be written',
+    'perpetuum launch --local 2 -- train …': 'perpetuum launch --local 2 -- train …',
+    'a -- b and x--y': 'a -- b and x--y',
+  };
+  for (const [said, told] of Object.entries(pairs)) assert.is(inPrograms(said), told);
+  for (const { options } of trainable) {
+    for (const { name } of options) assert.not.match(inPrograms(`use --${name}`), '--');
+  }
+});
+
+test('errors and notes reach a program in its spelling', async () => {
+  const message = (body: () => Promise<unknown>) => body().then(() => 'nothing', String);
+  const svm = await new Svm({ threads: 1 }).fit(X, y);
+  assert.match(
+    await message(() => svm.predictProbabilities(X)),
+    /train it with calibrationFolds: 5/,
+  );
+  assert.match(
+    await message(() => new Svm({ threads: 1, calibrationFolds: 50 }).fit(X, y)),
+    /^SystemError: calibrationFolds must be 0, or 2 to the number of rows/,
+  );
+  const rows = X.map(([a = 0], i) => ({ a, word: `w${i}`, y: a }));
+  const { summary } = await new Lasso({ threads: 1 }).fit(rows, 'y');
+  assert.match(summary.notes.join(), /table\.categorical/);
+  assert.not.match(summary.notes.join(), '--');
+  const wrong = { model: 'svm', data: 'none.csv', options: { calibrationFolds: -1 } };
+  assert.match(await message(() => train(wrong)), /calibrationFolds must be an integer/);
+  for (const given of [{ passes: 0 }, { passes: 2.5 }, { tolerance: -1 }, { seed: 0.5 }]) {
+    const refused = await message(() => train({ model: 'svm', data: 'none.csv', ...given }));
+    assert.match(refused, new RegExp(`${Object.keys(given).join()} must be an? `));
+  }
+});
+
+test.after(close);
+test.run();

@@ -1,0 +1,160 @@
+// Any JSON that a request may contain, passed to a model as one row or as many.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import {
+  close,
+  Kmeans,
+  Lasso,
+  Lda,
+  Logistic,
+  Mf,
+  Pca,
+  unusualCells,
+  type Row,
+} from '../../../src/index.ts';
+import { refusalOf } from '../../helpers/refusal.ts';
+
+const options = { threads: 1 };
+const rows = Array.from({ length: 40 }, (_, i) => ({
+  age: 20 + i,
+  city: ['Oslo', 'Paris'][i % 2]!,
+  member: i % 3 === 0,
+  old: i > 20,
+}));
+const model = await new Logistic(options).fit(rows, 'old');
+const given = { age: 30, city: 'Oslo', member: true };
+
+const anything: readonly (readonly [unknown, RegExp])[] = [
+  [null, /^ERR_CONFIG the row must be an object, or a list of \d+ numbers, got null$/],
+  [undefined, /^ERR_CONFIG the row must be/],
+  ['{}', /^ERR_CONFIG the row must be/],
+  [7, /^ERR_CONFIG the row must be/],
+  [{}, /^ERR_CONFIG the row must have "age" \(null: it is missing\)/],
+  [{ ...given, age: { x: 1 } }, /^ERR_CONFIG row\.age must be a text, a number, .* got { x: 1 }$/],
+  [{ ...given, city: ['Oslo'] }, /^ERR_CONFIG row\.city must be/],
+  [{ ...given, age: () => 1 }, /^ERR_CONFIG row\.age must be/],
+  [{ ...given, age: Symbol('x') }, /^ERR_CONFIG row\.age must be/],
+  [{ ...given, age: { toString: 1 } }, /^ERR_CONFIG row\.age must be/],
+];
+
+for (const [row, words] of anything) {
+  test(`refused in one row and in many: ${typeof row} ${/^\S+ (.{30})/.exec(words.source)?.[1]}`, async () => {
+    assert.match(await refusalOf(() => model.predictOne(row as object)), words);
+    assert.match(await refusalOf(() => model.probabilitiesOf(row as object)), words);
+    assert.match(
+      await refusalOf(() => model.predict([row] as object[])),
+      /^ERR_(CONFIG|DATA) rows/,
+    );
+  });
+}
+
+test('values other than a list of rows are refused', async () => {
+  for (const data of [null, undefined, 7, 'rows', {}]) {
+    assert.match(
+      await refusalOf(() => model.predict(data as never)),
+      /^ERR_CONFIG the data must be/,
+    );
+    assert.match(
+      await refusalOf(() => new Lasso().fit(data as never, 'x')),
+      /^ERR_CONFIG the data/,
+    );
+  }
+});
+
+test('names such as __proto__ and constructor are columns and classes like any others', async () => {
+  const odd = Array.from({ length: 30 }, (_, i) => {
+    const value = (i * 7) % 10;
+    const text = `{ "__proto__": ${value}, "constructor": "${['a', 'toString'][i % 2]}" }`;
+    return { row: JSON.parse(text) as Row, y: value > 4 ? 'constructor' : '__proto__' };
+  });
+  const names = odd.map(({ row }) => row);
+  const classes = odd.map(({ y }) => y);
+  const found = await new Logistic(options).fit(names, classes);
+  assert.equal(found.columns.slice(0, 2), ['__proto__', 'constructor=a']);
+  assert.is((await found.score(names, classes))['accuracy'], 1);
+  assert.is(found.predictOne(names[7]!), 'constructor');
+  assert.match(await refusalOf(() => found.predictOne({})), /must have "__proto__"/);
+  assert.is(({} as Record<string, unknown>)['y'], undefined);
+  const sparse = [{ constructor: 1, z: 1 }, ...rows.map((_, i) => ({ z: i }))];
+  await new Kmeans({ ...options, clusters: 2 }).fit(sparse);
+});
+
+test('strict: unknown columns, unknown categories and texts in place of numbers are refused', async () => {
+  const strict = { strict: true };
+  const cases: readonly (readonly [object, RegExp])[] = [
+    [{ ...given, zip: 1 }, /ERR_DATA (row|rows\[0\])\.zip is no column of the training data/],
+    [{ ...given, city: 'Rome' }, /ERR_DATA (row|rows\[0\])\.city must be one of .*, got "Rome"$/],
+    [{ ...given, age: '30' }, /ERR_DATA (row|rows\[0\])\.age must be a number, got "30"$/],
+    [{ ...given, member: 'maybe' }, /ERR_DATA (row|rows\[0\])\.member must be true or false/],
+  ];
+  for (const [row, words] of cases) {
+    assert.is(typeof model.predictOne(row), 'boolean');
+    assert.match(await refusalOf(() => model.predictOne(row, strict)), words);
+    assert.match(await refusalOf(() => model.probabilitiesOf(row, strict)), words);
+    assert.match(await refusalOf(() => model.predict([row], strict)), words);
+  }
+  const fine = { ...given, old: true, city: null };
+  assert.is(model.predictOne(fine, strict), model.predictOne(fine));
+  assert.equal(await model.predict([fine], strict), [model.predictOne(fine)]);
+});
+
+test('a date that cannot be read is unusual, and strict refuses it', async () => {
+  const dated = rows.map(({ old }, i) => ({ since: `2021-03-${10 + (i % 19)}`, old }));
+  const found = await new Logistic(options).fit(dated, 'old');
+  const wrong = { since: 'garbage' };
+  assert.equal(unusualCells(found, wrong), ['since']);
+  assert.match(await refusalOf(() => found.predictOne(wrong, { strict: true })), 'must be a date');
+  for (const since of ['2021-03-12', new Date('2021-03-12'), 'NA', null]) {
+    assert.equal(unusualCells(found, { since }), []);
+    assert.is(typeof found.predictOne({ since }, { strict: true }), 'boolean');
+  }
+});
+
+test('records within rows are columns, as in a file of JSON', async () => {
+  const nested = rows.map(({ age, city, old }) => ({ home: { city, at: { age } }, old }));
+  const found = await new Logistic(options).fit(nested, 'old');
+  const [flat, row] = [{ 'home.city': 'Oslo', 'home.at.age': 30 }, nested[10]!];
+  for (const checks of [{}, { strict: true }]) {
+    const chances = found.probabilitiesOf(flat, checks);
+    assert.equal(found.probabilitiesOf(row, checks), chances);
+    const [many = []] = await found.predictProbabilities([row], checks);
+    many.forEach((chance, i) => assert.ok(Math.abs(chance - chances[i]!) < 1e-6));
+  }
+  const { row: why } = await found.explain([row], { row: 1 });
+  assert.equal(why?.parts.map(({ name }) => name).sort(), ['home.at.age', 'home.city']);
+  assert.equal(unusualCells(found, { home: { city: 'Rome', at: { age: 99 } } }).length, 2);
+  assert.is(typeof found.predictOne({ home: null }), 'boolean');
+  const withoutAge = { home: { city: 'Oslo', at: null } };
+  assert.is(found.predictOne(withoutAge, { strict: true }), found.predictOne(withoutAge));
+  const misspelt = { home: { city: 'Oslo', att: null } };
+  assert.match(await refusalOf(() => found.predictOne(misspelt, { strict: true })), 'home.att');
+  const lacking = { home: { city: 'Oslo' } };
+  assert.match(await refusalOf(() => found.predictOne(lacking)), /must have "home.at.age"/);
+  const circular = { home: {} };
+  circular.home = circular;
+  assert.match(await refusalOf(() => found.predict([circular])), /^ERR_(CONFIG|DATA) rows/);
+});
+
+test('an empty list of rows has an empty list of predictions', async () => {
+  assert.equal(await model.predict([]), []);
+  assert.equal(await model.predictProbabilities([]), []);
+  const X = rows.map(({ age }) => [age, age % 7]);
+  assert.equal(
+    await (
+      await new Lasso(options).fit(
+        X,
+        X.map(([x]) => x!),
+      )
+    ).predict([]),
+    [],
+  );
+  assert.equal(await (await new Kmeans({ ...options, clusters: 2 }).fit(X)).predict([]), []);
+  assert.equal(await (await new Pca({ ...options, components: 1 }).fit(X)).transform([]), []);
+  const ratings = rows.map(({ age, city }) => ({ user: age % 5, item: city, rating: age % 4 }));
+  assert.equal(await (await new Mf({ ...options, rank: 2 }).fit(ratings)).predict([]), []);
+  const texts = rows.map(({ city }) => `${city} bridge river`);
+  assert.equal(await (await new Lda({ ...options, topics: 2 }).fit(texts)).transform([]), []);
+});
+
+test.after(close);
+test.run();

@@ -1,0 +1,151 @@
+// Models on rows as objects, typed arrays with a shape, and labels of any kind.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { close, Lasso, Logistic, Mlr, type Row } from '../../../src/index.ts';
+import { createPrng } from '../../../src/base/prng.ts';
+import { refusalOf } from '../../helpers/refusal.ts';
+
+const cities = ['Paris', 'Oslo', 'Rome "old"'] as const;
+
+/** Income follows from age and city; some cells are missing. */
+function people(count: number): (Row & { readonly age: number | null; readonly rich: boolean })[] {
+  const prng = createPrng(5);
+  return Array.from({ length: count }, () => {
+    const [age, city] = [20 + prng.below(50), cities[prng.below(3)]!];
+    const income = 900 * age + (city === 'Oslo' ? 20_000 : 0);
+    return {
+      age: prng.below(10) === 0 ? null : age,
+      city,
+      income,
+      rich: income > 55_000,
+      since: new Date(Date.UTC(2000 + prng.below(20), 2, 1)),
+    };
+  });
+}
+
+const rows = people(300);
+const options = { threads: 2, seed: 3 };
+
+test('rows: texts, dates and missing cells are learnt from; labels come back as they went in', async () => {
+  const model = await new Logistic({ ...options, table: { drop: ['income'] } }).fit(rows, 'rich');
+  assert.equal([...model.classes].sort(), [false, true]);
+  const names = [...model.columns];
+  for (const name of ['age', 'city=Paris', 'city=Oslo', 'city=Rome "old"', 'since']) {
+    assert.ok(names.includes(name), `${name} in ${names.join()}`);
+  }
+  assert.not.ok(names.some((name) => /income|rich/.test(name)));
+  const found = await model.predict(rows);
+  const right = found.filter((label, i) => label === rows[i]!.rich).length;
+  assert.ok(right > 0.9 * rows.length, `${right} right`);
+  // Other columns in another order, and no label.
+  const asked = rows.slice(0, 20).map(({ city, age, since }) => ({ zip: 7, since, city, age }));
+  assert.equal(await model.predict(asked), found.slice(0, 20));
+});
+
+test('rows: null is missing, not 0', async () => {
+  const line = Array.from({ length: 50 }, (_, i) => ({ x: 100 + i, y: 300 + 3 * i }));
+  const model = await new Lasso({ ...options, lambda: 1e-4 }).fit(line, 'y');
+  assert.equal(model.columns, ['x']);
+  const [missing = 0, mean = 0, zero = 0] = await model.predict([
+    { x: null },
+    { x: 124.5 },
+    { x: 0 },
+  ]);
+  assert.ok(Math.abs(mean - 373.5) < 0.5, `${mean}`);
+  assert.is(missing, mean);
+  assert.ok(Math.abs(zero) < 2, `${zero}`);
+});
+
+test('rows with labels beside them, and numbers as labels', async () => {
+  const known = rows.map(({ age, city }) => ({ age, city }));
+  const labels = rows.map(({ rich }) => (rich ? 7 : -1));
+  const model = await new Mlr(options).fit(known, labels);
+  assert.equal([...model.classes].sort(), [-1, 7]);
+  assert.ok((await model.predict(known)).every((label) => label === 7 || label === -1));
+});
+
+test('a typed array with a shape is rows of numbers; any label', async () => {
+  const X = Array.from({ length: 40 }, (_, i) => [i % 7, i % 3, i]);
+  const y = X.map(([, , i = 0]) => i > 20);
+  const flat = { data: Float64Array.from(X.flat()), shape: [40, 3] as const };
+  const [a, b, c] = await Promise.all([
+    new Logistic(options).fit(X, y),
+    new Logistic(options).fit(flat, y),
+    new Logistic(options).fit({ ...flat, data: X.flat() }, y),
+  ]);
+  assert.equal(b.weights, a.weights);
+  assert.equal(c.weights, a.weights);
+  assert.equal(await b.predict(flat), await a.predict(X));
+  assert.ok((await a.predict(X)).includes(true));
+});
+
+const X = [
+  [1, 2],
+  [3, 4],
+];
+/** No literal, so that it is the program that finds it wrong. */
+const misspelt: string = 'b';
+
+const refusals: readonly (readonly [string, () => Promise<unknown>, RegExp])[] = [
+  [
+    'null among numbers',
+    () => new Mlr().fit([[1, null] as unknown as number[], [2, 3]], ['a', 'b']),
+    /^ERR_CONFIG X\[0\]\[1\] must be a number; rows as objects may have texts and null, got null$/,
+  ],
+  [
+    'a label that is none',
+    () => new Mlr().fit(X, ['a', {} as string]),
+    /^ERR_CONFIG y\[1\] must be a text, a number, true or false, got {}$/,
+  ],
+  [
+    'a shape that does not fit',
+    () => new Mlr().fit({ data: new Float32Array(5), shape: [2, 3] }, ['a', 'b']),
+    /^ERR_CONFIG data must have 2 × 3 numbers, its shape, got 5$/,
+  ],
+  [
+    'no such column',
+    () => new Mlr().fit([{ a: 1 }, { a: 2 }], misspelt),
+    /^ERR_CONFIG target must be a column of the rows: a, got b$/,
+  ],
+  [
+    'a cell that is none',
+    () => new Mlr().fit([{ a: [1] as unknown as number, b: 1 }], 'b'),
+    /^ERR_CONFIG rows\[0\]\.a must be a text, a number, true, false, a Date or null, got \[ 1 \]$/,
+  ],
+  [
+    'a number to predict that is none',
+    () =>
+      new Lasso().fit(
+        [1, 2, 3, 'x'].map((y, x) => ({ x, y })),
+        'y',
+      ),
+    /^ERR_DATA rows\[3\]: .* 1 of its 4 values are not numbers; found "x"/,
+  ],
+  [
+    'an option out of range',
+    () => new Mlr({ learningRate: -1 }).fit(X, ['a', 'b']),
+    /^ERR_CONFIG learningRate must be a number above 0, at most 1e38, got -1$/,
+  ],
+  [
+    'passes that cannot be',
+    () => new Mlr({ passes: 1.5 }).fit(X, ['a', 'b']),
+    /^ERR_CONFIG passes must be an integer >= 1, got 1.5$/,
+  ],
+];
+
+for (const [name, body, words] of refusals) {
+  test(`refused: ${name}`, async () => assert.match(await refusalOf(body), words));
+}
+
+test('a model asked for what it was not trained on says what it needs', async () => {
+  const ofNumbers = await new Mlr(options).fit(X, ['a', 'b']);
+  assert.match(
+    await refusalOf(() => ofNumbers.predict([{ a: 1, b: 2 }])),
+    /^ERR_CONFIG the model was trained on numbers: X must be rows of 2 numbers, got objects$/,
+  );
+  const ofRows = await new Mlr(options).fit(rows, 'rich');
+  assert.match(await refusalOf(() => ofRows.predict([{ age: 3 }])), /^ERR_DATA rows: .*city/);
+});
+
+test.after(close);
+test.run();

@@ -1,0 +1,217 @@
+// Models of programs in folders, folders of the command line in programs, and rows one at a time.
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import {
+  close,
+  ElasticNet,
+  Lasso,
+  Lda,
+  load,
+  Logistic,
+  Mf,
+  Mlr,
+  Neighbours,
+  RandomForest,
+  Svm,
+  train,
+} from '../../../src/index.ts';
+import type { Row } from '../../../src/index.ts';
+import { runJob } from '../../../src/jobs/run-job.ts';
+import { createPrng } from '../../../src/base/prng.ts';
+import { reserveFolder } from '../../../src/models/store/model-folder.ts';
+import { refusalOf } from '../../helpers/refusal.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'perpetuum-saved-'));
+const place = (name: string) => join(folder, name);
+const options = { threads: 2 };
+
+const prng = createPrng(3);
+const rows = Array.from({ length: 200 }, (_, i) => {
+  const size = prng.below(1000) / 100;
+  const colour = ['red', 'green', 'dark "blue"'][prng.below(3)]!;
+  return {
+    size: i % 9 === 0 ? null : size,
+    colour,
+    sold: prng.below(2) === 1,
+    day: new Date(Date.UTC(2020, 0, 1 + prng.below(300))),
+    price: size * 3 + (colour === 'red' ? 10 : 0) + prng.below(100) / 100,
+    kind: size > 5 ? 2 : 1,
+  };
+});
+
+const sizes = rows.map(({ size, kind, day }) => ({ size: size ?? 0, kind, day }));
+
+test('a save waits for another run that has the folder', async () => {
+  const model = await new Logistic(options).fit(sizes, 'kind');
+  const other = await reserveFolder(place('shared'));
+  let isSaved = false;
+  const saving = model.save(place('shared')).then(() => (isSaved = true));
+  await new Promise((resolve) => setTimeout(resolve, 500));
+  assert.is(isSaved, false);
+  other.leave();
+  await saving;
+  assert.equal((await load(place('shared'), Logistic)).weights, model.weights);
+});
+
+test('models that are not linear have no weights of columns', async () => {
+  for (const model of [
+    new RandomForest({ ...options, trees: 3 }),
+    new Svm({ ...options, kernel: 'rbf' }),
+    new Neighbours({ ...options, weights: 'size' }),
+  ]) {
+    const fitted = await model.fit(sizes, 'kind');
+    assert.is(fitted.weights.length, 0);
+    const refused = await refusalOf(() => fitted.weightOf('size'));
+    assert.match(refused, /^ERR_CONFIG weightOf takes a linear model, got/);
+  }
+});
+
+test('a date is predicted as a number of days, for one row as for many', async () => {
+  const model = await new Lasso({ ...options, lambda: 0.01 }).fit(sizes, 'day');
+  const [first = 0] = await model.predict(sizes);
+  assert.ok(Math.abs(model.predictOne(sizes[0]!) - first) < 0.01, `${first}`);
+});
+
+test('a saved model answers as before, for many rows and for one', async () => {
+  const learnt = await new Logistic({ ...options, table: { drop: ['price'] } }).fit(rows, 'kind');
+  await learnt.save(place('kinds'));
+  const model = await load(place('kinds'), Logistic);
+  assert.equal(model.classes, learnt.classes);
+  assert.equal(model.summary, learnt.summary);
+  const expected = await learnt.predict(rows);
+  assert.equal(await model.predict(rows), expected);
+  assert.equal(
+    rows.map((row) => model.predictOne(row)),
+    expected,
+  );
+  assert.ok(model.weightOf('size') > 0, 'the larger class is 2');
+  assert.is(model.weightOf('size', 1), -model.weightOf('size', 2));
+  const probabilities = await model.predictProbabilities(rows);
+  rows.forEach((row, i) => {
+    const found = model.probabilitiesOf(row);
+    const near = (p: number, k: number) => Math.abs(p - found[k]!) < 1e-5;
+    assert.ok(probabilities[i]!.every(near), `row ${i}: ${found.join()}`);
+  });
+  const { accuracy = 0 } = await model.score(rows);
+  const right = rows.filter(({ kind }, i) => kind === expected[i]).length / rows.length;
+  assert.ok(Math.abs(accuracy - right) < 1e-9, `${accuracy}`);
+  const known = rows.map(({ kind }) => kind);
+  assert.equal(
+    await model.score(
+      rows.map(({ kind: _, ...row }) => row),
+      known,
+    ),
+    await model.score(rows),
+  );
+});
+
+test('numbers: rows have the same predictions one at a time as all at once; r2 of known rows', async () => {
+  const learnt = await new Lasso({ ...options, lambda: 1e-3 }).fit(rows, 'price');
+  await learnt.save(place('prices'));
+  const model = await load(place('prices'), Lasso);
+  const all = await model.predict(rows);
+  rows.forEach((row, i) => {
+    const one = model.predictOne(row);
+    assert.ok(Math.abs(one - all[i]!) < 1e-3, `row ${i}: ${one}, ${all[i]}`);
+  });
+  assert.is(model.weightOf('size'), model.coefficients[model.columns.indexOf('size')]);
+  assert.ok(model.weightOf('size') > 2 && model.weightOf('colour=red') > 5);
+  assert.match(
+    await refusalOf(() => model.weightOf('weight')),
+    /^ERR_CONFIG column must be one of/,
+  );
+  const { r2 = 0 } = await model.score(rows);
+  assert.ok(r2 > 0.5 && r2 <= 1, `${r2}`);
+  assert.match(
+    await refusalOf(() => model.predictOne({ size: 1 })),
+    /^ERR_CONFIG the row must have "colour" \(null: it is missing\), got size$/,
+  );
+});
+
+test('arrays of numbers one at a time', async () => {
+  const X = [0, 1, 2, 7, 8, 9].map((x) => [x, 1]);
+  const model = await new Mlr(options).fit(X, ['a', 'a', 'b', 'b', 'c', 'c']);
+  assert.equal(
+    X.map((row) => model.predictOne(row)),
+    await model.predict(X),
+  );
+  assert.is(model.predictOne(Float32Array.of(0, 1)), 'a');
+  assert.match(
+    await refusalOf(() => model.predictOne([1])),
+    /^ERR_CONFIG the row must be a list of 2 numbers/,
+  );
+  assert.match(await refusalOf(() => model.predictOne([1, NaN])), /^ERR_CONFIG row\[1\] must be/);
+  assert.match(
+    await refusalOf(() => model.predictOne({ a: 1 })),
+    /^ERR_CONFIG the row must be a list of 2 numbers, got { a: 1 }$/,
+  );
+});
+
+test('what the command line trained is read, decimal commas too; and the other way round', async () => {
+  const data = place('flats.csv');
+  const line = (i: number) => `${i},5;${i % 3};${i > 30 ? 'old' : 'new'}`;
+  writeFileSync(
+    data,
+    `area;rooms;state\n${Array.from({ length: 60 }, (_, i) => line(i)).join('\n')}\n`,
+  );
+  await train({ model: 'mlr', data, out: place('flats'), threads: 2 });
+  const model = await load(place('flats'));
+  const asked: Row[] = [
+    { area: 3.5, rooms: 0 },
+    { area: '7,5', rooms: '1' },
+  ];
+  assert.equal(
+    asked.map((row) => model.predictOne(row)),
+    await model.predict(asked),
+  );
+
+  await new ElasticNet(options).fit(rows, 'price').then((learnt) => learnt.save(place('net')));
+  writeFileSync(place('new.csv'), 'colour,size,day,sold,kind\nred,2,2020-05-01,true,1\n');
+  const out = place('scores');
+  const input = { label: 'last', format: undefined, delimiter: undefined, header: undefined };
+  const job = {
+    command: 'predict' as const,
+    modelDirectory: place('net'),
+    data: [place('new.csv')],
+    out,
+    threads: 1,
+    probabilities: false,
+    input,
+  };
+  await runJob(job, { signal: new AbortController().signal, onEvent: () => undefined });
+  const net = await load(place('net'), ElasticNet);
+  const one = net.predictOne({ colour: 'red', size: 2, day: '2020-05-01', sold: true, kind: 1 });
+  assert.ok(Math.abs(Number(readFileSync(out, 'utf8')) - one) < 1e-3, `${one}`);
+});
+
+test('ratings with texts as ids, and topics', async () => {
+  const ratings = ['ann', 'bob', 'eve'].flatMap((user, u) =>
+    ['Dune', 'Emma', 'Ulysses'].map((item, i) => ({ user, item, rating: 1 + ((u + i) % 5) })),
+  );
+  const learnt = await new Mf({ ...options, rank: 2 }).fit(ratings);
+  await learnt.save(place('ratings'));
+  const model = await load(place('ratings'), Mf);
+  assert.equal(await model.predict(ratings), await learnt.predict(ratings));
+  assert.equal(await model.recommend('ann', { top: 2 }), await learnt.recommend('ann', { top: 2 }));
+
+  const texts = Array.from({ length: 20 }, (_, i) => (i % 2 ? 'red green blue' : 'one two three'));
+  const topics = await new Lda({ ...options, topics: 2, passes: 5 }).fit(texts);
+  await topics.save(place('topics'));
+  const again = await load(place('topics'), Lda);
+  assert.equal(again.topics, topics.topics);
+  assert.equal(await again.transform(texts), await topics.transform(texts));
+  assert.match(
+    await refusalOf(() => load(place('topics'))),
+    /^ERR_CONFIG .*topics holds lda: use load\(…, Lda\)$/,
+  );
+  assert.match(await refusalOf(() => load(place('nothing'))), /^ERR_CHECKPOINT /);
+});
+
+test.after(async () => {
+  rmSync(folder, { recursive: true });
+  await close();
+});
+test.run();

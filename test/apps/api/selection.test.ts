@@ -1,0 +1,186 @@
+// Cross-validation, grids of options, and steps before a model.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import {
+  BoostingRanker,
+  close,
+  crossValidate,
+  gridSearch,
+  Kmeans,
+  Lasso,
+  Lda,
+  Logistic,
+  Mlr,
+  pipeline,
+} from '../../../src/index.ts';
+import type { Estimator } from '../../../src/apps/api/selection.ts';
+import { createPrng } from '../../../src/base/prng.ts';
+import type { Metrics } from '../../../src/models/core/options.ts';
+import { longTest } from '../../helpers/long.ts';
+
+const options = { threads: 2 };
+const prng = createPrng(8);
+const rows = Array.from({ length: 120 }, () => {
+  const [x, z] = [prng.uniform(), prng.uniform()];
+  return { x, z, y: 3 * x + prng.uniform() / 10, kind: x > 0.3 ? 'many' : 'few' };
+});
+
+test('folds: every row is scored once, by a model that has not seen it; classes are shared out', async () => {
+  const seen: number[] = [];
+  const spy = {
+    params: {},
+    clone: () => spy,
+    fit: (X: readonly number[][], y: readonly string[]) =>
+      Promise.resolve({
+        score(held: readonly number[][], labels: readonly string[]) {
+          const known = new Set(X.map(([x]) => x));
+          assert.ok(
+            held.every(([x]) => !known.has(x)),
+            'a row is in the fold or in the training data',
+          );
+          assert.is(X.length + held.length, 20);
+          assert.is(labels.filter((label) => label === 'rare').length, 1);
+          assert.is(y.filter((label) => label === 'rare').length, 3);
+          seen.push(...held.map(([x]) => x!));
+          return Promise.resolve({ accuracy: 1 });
+        },
+      }),
+  };
+  const X = Array.from({ length: 20 }, (_, i) => [i]);
+  await crossValidate(
+    spy,
+    X,
+    X.map(([i]) => (i! % 5 === 0 ? 'rare' : 'usual')),
+    { folds: 4 },
+  );
+  assert.equal(
+    seen.sort((a, b) => a - b),
+    X.flat(),
+  );
+});
+
+test('folds: labels, groups and times may be in a record of the row', async () => {
+  const flat = rows.map((row, i) => ({ x: row.x, kind: row.kind, from: i % 12, at: i }));
+  const nested = flat.map(({ x, kind, from, at }) => ({ x, is: { kind, from, at } }));
+  const model = new Logistic(options);
+  for (const split of ['group', 'time'] as const) {
+    const [name, own] = split === 'group' ? ['from', 'is.from'] : ['at', 'is.at'];
+    const expected = await crossValidate(model, flat, 'kind', { [split]: name, folds: 3 });
+    const found = await crossValidate(model, nested, 'is.kind', { [split]: own, folds: 3 });
+    assert.equal(found, expected, split);
+  }
+});
+
+test('a grid: the best options by the metric, and a model of all rows', async () => {
+  const grid = { lambda: [10, 1e-4], intercept: [true] };
+  const found = await gridSearch(new Logistic(options), grid, rows, 'kind', { folds: 3 });
+  assert.equal(found.params, { lambda: 1e-4, intercept: true });
+  assert.is(found.results.length, 2);
+  const [strong, weak] = found.results;
+  assert.ok(weak!.metrics['accuracy']! > strong!.metrics['accuracy']!);
+  assert.is(weak!.folds.length, 3);
+  assert.equal(
+    await found.model.predict(rows),
+    await new Logistic({ ...options, ...found.params })
+      .fit(rows, 'kind')
+      .then((model) => model.predict(rows)),
+  );
+  const numbers = await gridSearch(new Lasso(options), { lambda: [1, 1e-4] }, rows, 'y', {
+    by: 'rmse',
+    folds: 2,
+  });
+  assert.is(numbers.params.lambda, 1e-4);
+  const clusters = await crossValidate(new Kmeans({ ...options, clusters: 2 }), rows, undefined, {
+    folds: 2,
+  });
+  assert.ok(clusters.every(({ inertia = 0 }) => inertia > 0));
+});
+
+type Sized = { readonly size?: number };
+/** A model whose only metric is its size. */
+const measuredBy = (
+  metric: string,
+  params: Sized = {},
+): Estimator<Sized, { score(): Promise<Metrics> }> => ({
+  params,
+  clone: (changes) => measuredBy(metric, { ...params, ...changes }),
+  fit: () => Promise.resolve({ score: () => Promise.resolve({ [metric]: params.size ?? 0 }) }),
+});
+
+test('a grid: the smallest loss, error or distance is the best', async () => {
+  const metrics = ['error', 'divergence', 'distance', 'objective', 'meanObjective'];
+  for (const metric of ['loss', ...metrics]) {
+    const by = metrics.includes(metric) ? { by: metric } : {};
+    const sizes = { size: [3, 1, 2] };
+    const { params } = await gridSearch(measuredBy(metric), sizes, rows, undefined, by);
+    assert.is(params.size, 1, metric);
+  }
+});
+
+test('folds: a model that ranks within groups has their column', async () => {
+  const found = rows.map(({ x, z }, i) => ({ x, z, query: `q${i % 12}`, grade: x > 0.5 ? 1 : 0 }));
+  const ranker = new BoostingRanker({ ...options, group: 'query', trees: 5 });
+  const scores = await crossValidate(ranker, found, 'grade', { group: 'query', folds: 2 });
+  assert.ok(
+    scores.every(({ ndcg = 0 }) => ndcg > 0.9),
+    JSON.stringify(scores),
+  );
+});
+
+longTest(
+  'sparse and flat rows have the same folds as lists; wrong options are refused',
+  async () => {
+    const X = rows.map(({ x, z }) => [x, z]);
+    const y = rows.map(({ kind }) => kind);
+    const sparse = {
+      columns: 2,
+      rowStart: X.map((_, i) => 2 * i).concat(2 * X.length),
+      index: X.flatMap(() => [0, 1]),
+      value: X.flat(),
+    };
+    const flat = { data: Float64Array.from(X.flat()), shape: [X.length, 2] as const };
+    const model = new Mlr(options);
+    const [a, b, c] = [X, sparse, flat].map((data) => crossValidate(model, data, y, { folds: 2 }));
+    const accuracies = async (scores: ReturnType<typeof crossValidate> | undefined) =>
+      (await scores)!.map(({ accuracy }) => accuracy);
+    assert.equal(await accuracies(b), await accuracies(a));
+    assert.equal(await accuracies(c), await accuracies(a));
+    const refused = async (body: () => Promise<unknown>) => body().then(() => 'nothing', String);
+    assert.match(
+      await refused(() => crossValidate(model, X, y, { folds: 1 })),
+      /folds must be an integer from 2/,
+    );
+    assert.match(
+      await refused(() => gridSearch(model, { lambda: [] }, X, y)),
+      /every option of the grid/,
+    );
+    assert.match(
+      await refused(() => gridSearch(model, { lambda: [1] }, X, y, { by: 'beauty', folds: 2 })),
+      /by must be one of accuracy, .*logLoss.*, got beauty/,
+    );
+  },
+);
+
+test('a step before a model: topics of texts tell their classes', async () => {
+  const words = [
+    ['river', 'boat', 'fish'],
+    ['engine', 'road', 'brake'],
+  ];
+  const texts = Array.from({ length: 60 }, (_, i) =>
+    Array.from({ length: 12 }, () => words[i % 2]![prng.below(3)]!).join(' '),
+  );
+  const labels = texts.map((_, i) => (i % 2 ? 'dry' : 'wet'));
+  const topics = new Lda({ ...options, topics: 2, alpha: 0.1, passes: 30 });
+  const model = await pipeline(topics, new Logistic(options)).fit(texts, labels);
+  assert.equal(await model.predict(['boat fish', 'road road']), ['wet', 'dry']);
+  assert.is((await model.score(texts, labels))['accuracy'], 1);
+});
+
+test('options of a model can be read and changed', () => {
+  const model = new Logistic({ lambda: 1, l1Ratio: 0.5 });
+  assert.equal(model.clone({ lambda: 2 }).params, { lambda: 2, l1Ratio: 0.5 });
+  assert.equal(model.params, { lambda: 1, l1Ratio: 0.5 });
+});
+
+test.after(close);
+test.run();

@@ -1,0 +1,250 @@
+// Fits and predictions of one program share its threads: in turns, with the results that each has alone,
+// independent of earlier contents of memory.
+import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { shareHosts, type SharedHosts } from '../../../src/apps/api/shared-hosts.ts';
+import { SystemError } from '../../../src/base/errors.ts';
+import { usableCores } from '../../../src/base/cores.ts';
+import { createPrng } from '../../../src/base/prng.ts';
+import { close, Lasso, Logistic, Mf, train } from '../../../src/index.ts';
+import type { AnyModel } from '../../../src/models/registry.ts';
+import { models } from '../../helpers/registry.ts';
+import { built, startScript } from '../../helpers/command.ts';
+import { trainOn } from '../../helpers/models.ts';
+import { all, longTest, some } from '../../helpers/long.ts';
+
+const prng = createPrng(7);
+const X = Array.from({ length: 80 }, () => Array.from({ length: 6 }, () => prng.uniform()));
+const y = X.map(([a = 0, b = 0]) => a - b);
+const classes = y.map((value) => (value > 0 ? 'up' : 'down'));
+const folder = mkdtempSync(join(tmpdir(), 'perpetuum-shared-'));
+test.after(async () => {
+  await close();
+  rmSync(folder, { recursive: true });
+});
+
+const wanted = { job: 'fit' as const, threads: 1, reproducible: true };
+const never = new AbortController().signal;
+
+async function thrownBy(body: () => Promise<unknown>): Promise<unknown> {
+  try {
+    await body();
+  } catch (error) {
+    return error;
+  }
+  return undefined;
+}
+
+/** Runs `body` with hosts of its own, which end with it. */
+async function sharing(cores: number, body: (hosts: SharedHosts) => Promise<void>): Promise<void> {
+  const hosts = shareHosts({ cores, idleMs: 60_000 });
+  try {
+    await body(hosts);
+  } finally {
+    await hosts.close();
+  }
+}
+
+test('hosts: as many jobs as there are cores for, in the order in which they came', async () => {
+  await sharing(2, async (hosts) => {
+    const order: string[] = [];
+    const job = (name: string, threads: number) =>
+      hosts.use({ ...wanted, threads }, never, async () => {
+        order.push(`+${name}`);
+        await new Promise((resolve) => setTimeout(resolve, 20));
+        order.push(`-${name}`);
+      });
+    await Promise.all([job('a', 1), job('b', 1), job('c', 5), job('d', 1)]);
+    assert.equal(order.slice(0, 2), ['+a', '+b'], 'two at once');
+    assert.equal(order.slice(4), ['+c', '-c', '+d', '-d'], 'one that wants more runs alone');
+  });
+});
+
+test('hosts: predictions do not wait for a fit', async () => {
+  await sharing(1, async (hosts) => {
+    let predicted = 0;
+    await hosts.use(wanted, never, async () => {
+      const predict = () => hosts.use({ ...wanted, job: 'predict' }, never, count);
+      const count = () => Promise.resolve((predicted += 1));
+      await Promise.all([predict(), predict()]);
+    });
+    assert.is(predicted, 2);
+  });
+});
+
+test('Mf: a fit that waits for its turn learns the ratings of the call', async () => {
+  const rated = Array.from({ length: 200 }, (_, i) => {
+    return { user: i % 20, item: (7 * i) % 15, rating: 1 + (i % 5) };
+  });
+  const model = new Mf({ rank: 2, threads: usableCores() });
+  const later = [...rated];
+  const fits = [model.fit(rated), model.fit(later)];
+  later.length = 0;
+  const [first, second] = await Promise.all(fits);
+  assert.is(second!.summary.objective, first!.summary.objective);
+});
+
+test('hosts: a job that was stopped while it waited never runs; the next one does', async () => {
+  await sharing(1, async (hosts) => {
+    const abort = new AbortController();
+    const ran: string[] = [];
+    const job = (name: string, signal: AbortSignal) =>
+      hosts.use(wanted, signal, () => Promise.resolve(ran.push(name)));
+    const first = hosts.use(wanted, never, () => {
+      abort.abort();
+      return Promise.resolve();
+    });
+    const second = thrownBy(() => job('second', abort.signal));
+    await Promise.all([first, job('third', never)]);
+    const error = await second;
+    assert.ok(error instanceof SystemError && error.code === 'ERR_ABORTED', String(error));
+    assert.ok(await thrownBy(() => job('late', abort.signal)));
+    assert.equal(ran, ['third']);
+  });
+});
+
+test('hosts: kept for the next job of the kind, not after an error in a run', async () => {
+  await sharing(2, async (hosts) => {
+    const arena = (more = {}) =>
+      hosts.use({ ...wanted, ...more }, never, (host) => Promise.resolve(host.arena));
+    const first = await arena();
+    first.allocate(1000);
+    assert.is(await arena(), first);
+    assert.is(first.mark(), first.layout.arenaAt, 'it is empty again');
+    assert.is.not(await arena({ ownProgram: true }), first);
+    await thrownBy(() =>
+      hosts.use(wanted, never, () => Promise.reject(new Error('of the caller'))),
+    );
+    assert.is(await arena(), first, 'what fails outside of runs leaves no trace');
+    await hosts.close();
+    assert.is.not(await arena(), first);
+  });
+});
+
+/** A small file of the kind that a model reads. */
+function dataFor({ input, labels }: AnyModel): string {
+  const path = join(folder, `${input}-${labels ?? 'class'}.csv`);
+  const count = (value: number) => Math.floor(10 * value);
+  const lines = {
+    samples: () =>
+      X.map((row, i) => [...row, labels === 'number' ? y[i] : Number(y[i]! > 0)].join(',')),
+    ratings: () =>
+      X.map(([a = 0, b = 0, c = 0]) => [count(a), count(b), 1 + count(c) / 2].join(' ')),
+    corpus: () =>
+      X.map((row, i) => {
+        const words = [...new Set(row.map(count))].sort((a, b) => a - b);
+        return [Number(y[i]! > 0), ...words.map((word) => `${word + 1}:1`)].join(' ');
+      }),
+  };
+  if (!existsSync(path)) writeFileSync(path, `${lines[input]().join('\n')}\n`);
+  return path;
+}
+
+test('every model gives in used memory what it gives in new memory', async () => {
+  await sharing(2, async (hosts) => {
+    for (const model of some(models, 6)) {
+      const format = { samples: 'csv', ratings: 'ratings', corpus: 'libsvm' } as const;
+      const job = { data: dataFor(model), format: format[model.input], passes: 3, audit: false };
+      const hashes = [0, 0x3f, 0xff].map((rubbish) =>
+        hosts.use({ ...wanted, threads: 2 }, never, async (host) => {
+          const { arena } = host;
+          arena.u8.fill(rubbish, arena.layout.arenaAt, arena.layout.arenaAt + 2 ** 26);
+          return (await trainOn(model.name, job, undefined, () => host)).modelHash;
+        }),
+      );
+      const [first, ...others] = await Promise.all(hashes);
+      assert.equal(others, [first, first], model.name);
+    }
+  });
+});
+
+test('a signal that fires after a fit does not concern its model', async () => {
+  const abort = new AbortController();
+  const options = { threads: 1, signal: abort.signal };
+  const linear = await new Lasso({ ...options, lambda: 0.01 }).fit(X, y);
+  const model = await new Logistic({ ...options, lambda: 0.01 }).fit(X, classes);
+  const triples = { users: [0, 1, 1], items: [0, 0, 1], ratings: [1, 2, 3] };
+  const factors = await new Mf({ ...options, rank: 2 }).fit(triples);
+  abort.abort();
+  assert.is((await linear.predict(X)).length, X.length);
+  assert.is((await model.predict(X)).length, X.length);
+  assert.is((await factors.predict(triples)).length, 3);
+  const error = await thrownBy(() => new Lasso(options).fit(X, y));
+  assert.ok(error instanceof SystemError && error.code === 'ERR_ABORTED', String(error));
+});
+
+longTest('a fit is rejected with the error that a callback, or its promise, throws', async () => {
+  const own = new RangeError('of the caller');
+  const fail = () => {
+    throw own;
+  };
+  const later = () => Promise.reject(own);
+  for (const onProgress of [fail, later as () => void]) {
+    const fit = () => new Logistic({ threads: 1, lambda: 1e-4, onProgress }).fit(X, classes);
+    assert.is(await thrownBy(fit), own);
+  }
+  const data = dataFor(models.find(({ name }) => name === 'mlr')!);
+  assert.is(await thrownBy(() => train({ model: 'mlr', data, threads: 1, onEvent: fail })), own);
+  assert.ok(await new Logistic({ threads: 1 }).fit(X, classes), 'the next fit works');
+  const warned = new Promise((resolve) => process.once('warning', resolve));
+  const onProgress = (): unknown => new Promise((_, reject) => setTimeout(reject, 300, own));
+  await new Logistic({ threads: 1, onProgress }).fit(X, classes);
+  assert.is(await warned, own, 'one that fails after the fit warns');
+});
+
+longTest('fits leave nothing behind, however many', async () => {
+  const fit = () => new Lasso({ lambda: 0.01, threads: 1, passes: 5 }).fit(X, y);
+  const usedBytes = () => process.memoryUsage().rss;
+  const handles = () => process.getActiveResourcesInfo().length;
+  for (let i = 0; i < 20; i++) await fit();
+  const before = { bytes: usedBytes(), handles: handles() };
+  const fits = all ? 1000 : 100;
+  for (let i = 0; i < fits; i++) await fit();
+  const grown = usedBytes() - before.bytes;
+  assert.ok(grown < 50 * 2 ** 20, `${grown} bytes more after ${fits} fits`);
+  assert.ok(handles() <= before.handles, 'no more timers, threads or files than before');
+});
+
+test('many predictions at once take the threads of a single one, and have the same answers', async () => {
+  const model = await new Logistic({ threads: 2, lambda: 0.01 }).fit(X, classes);
+  const alone = await model.predict(X);
+  const tasks = '/proc/self/task';
+  const threads = () => (existsSync(tasks) ? readdirSync(tasks).length : 0);
+  const before = threads();
+  let most = 0;
+  const timer = setInterval(() => (most = Math.max(most, threads())), 1);
+  const all = await Promise.all(Array.from({ length: 60 }, () => model.predict(X)));
+  clearInterval(timer);
+  for (const said of all) assert.equal(said, alone);
+  assert.ok(most <= before, `${before} threads, then ${most}`);
+});
+
+test('a job sees its data as it was at the call, whenever the job runs', async () => {
+  const model = await new Lasso({ threads: 1, lambda: 0.01 }).fit(X, y);
+  const alone = await model.predict(X);
+  const rows = X.map((row) => Float64Array.from(row));
+  const all = Array.from({ length: 9 }, () => model.predict(rows));
+  for (const row of rows) row.fill(7);
+  for (const said of await Promise.all(all)) assert.equal(said, alone);
+});
+
+test('a program ends when its work does, with threads that nobody has closed', async () => {
+  const script = join(folder, 'program.mjs');
+  const lines = [
+    `import { Lasso } from ${JSON.stringify(`file://${built('index.js')}`)};`,
+    'const { signal } = new AbortController();',
+    'const fit = () => new Lasso({ lambda: 0.1, signal }).fit([[1], [2], [4]], [1, 2, 4]);',
+    'await Promise.all(Array.from({ length: 20 }, fit));',
+    'const end = performance.now();',
+    "process.on('exit', () => console.log(performance.now() - end));",
+  ];
+  writeFileSync(script, lines.join('\n'));
+  const { code, out, err } = await startScript(script, []).ended;
+  assert.equal([code, err], [0, '']);
+  assert.ok(Number(out) < 5000, `${out} ms from the last line to the end`);
+});
+
+test.run();

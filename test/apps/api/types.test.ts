@@ -1,0 +1,166 @@
+// Type checks of a program's rows: interfaces are rows, and an unknown column name is an error. This file is
+// type-checked with all others; `npm run test:all` checks the declarations as projects with other settings see
+// them.
+import { spawnSync } from 'node:child_process';
+import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import {
+  Autoencoder,
+  close,
+  crossValidate,
+  gridSearch,
+  Dml,
+  Kmeans,
+  Lasso,
+  load,
+  Logistic,
+  RandomForestRegressor,
+  type AutoencoderModel,
+  type FactorModel,
+  type KmeansModel,
+  type Row,
+} from '../../../src/index.ts';
+import type { ColumnOf } from '../../../src/apps/api/rows.ts';
+import { packageFolder, withFolder } from '../../helpers/command.ts';
+import { all } from '../../helpers/long.ts';
+import { readTree } from '../../helpers/source-tree.ts';
+
+interface Customer {
+  readonly age: number;
+  readonly city?: string;
+  readonly income: number | null;
+  churned: boolean;
+}
+
+const customers: Customer[] = Array.from({ length: 40 }, (_, i) => ({
+  age: 20 + i,
+  ...(i % 3 > 0 && { city: ['Oslo', 'Paris'][i % 2]! }),
+  income: i % 5 === 0 ? null : 1000 * i,
+  churned: i > 20,
+}));
+const options = { threads: 1 };
+
+test('an interface is a row, with optional and nullable fields', async () => {
+  const model = await new Logistic(options).fit(customers, 'churned');
+  // The type of the column.
+  const one: boolean = model.predictOne(customers[1]!);
+  assert.is((await model.predict(customers))[1], one);
+  assert.ok((await model.score(customers))['accuracy']! > 0.9);
+  const folds = { folds: 2 };
+  assert.is((await crossValidate(new Logistic(options), customers, 'churned', folds)).length, 2);
+  const found = await gridSearch(new Lasso(options), { lambda: [1] }, customers, 'age', folds);
+  assert.is(found.params.lambda, 1);
+  await new Kmeans({ ...options, clusters: 2 }).fit(customers);
+  const column: string = ['churned'][0]!;
+  await new Logistic(options).fit(customers, column);
+  await new Logistic(options).fit(customers as unknown as Row[], 'churned');
+});
+
+test('a column that the rows lack is refused by the compiler and by the program', async () => {
+  const known: ColumnOf<Customer, 'churned'> = 'churned';
+  const isNone: [ColumnOf<Customer, 'churnd'>] extends [never] ? true : false = true;
+  assert.equal([known, isNone], ['churned', true]);
+  const misspelt: string = 'churnd';
+  const said = await new Logistic(options).fit(customers, misspelt).then(String, String);
+  assert.match(said, /target must be a column of the rows: .*churned.*, got churnd/);
+});
+
+test('one call fits classifiers and regressors, of a union or in a loop', async () => {
+  const rows: Row[] = Array.from({ length: 20 }, (_, i) => ({ age: i, churned: Number(i > 9) }));
+  const column: string = 'churned';
+  for (const model of [new Logistic(options), new Lasso(options)]) {
+    const fitted = await model.fit(rows, column);
+    assert.is((await fitted.predict(rows)).length, rows.length);
+  }
+  type Any = Logistic | RandomForestRegressor | Dml | Kmeans;
+  const models: Any[] = [new RandomForestRegressor(options), new Kmeans({ clusters: 2 })];
+  for (const model of models) assert.ok((await model.fit([[1], [2], [3]], [0, 1, 1])).summary);
+  for (const model of models) assert.ok((await model.fit(customers, 'age')).summary);
+});
+
+test('a loaded model has the type that its class fits', async () => {
+  const rows = customers.map(({ age, churned }) => ({ age, square: age ** 2, churned }));
+  await withFolder(async (folder) => {
+    const saved = async <Model extends { save(to: string): Promise<void> }>(model: Model) => {
+      const to = join(folder, model.constructor.name);
+      await model.save(to);
+      return to;
+    };
+    const clusters = await new Kmeans({ ...options, clusters: 2 }).fit(rows);
+    const own: KmeansModel = await load(await saved(clusters), Kmeans);
+    assert.equal(own.centres, clusters.centres);
+    const place = await new Dml({ ...options, rank: 1 }).fit(rows, 'churned');
+    const factors: FactorModel = await load(await saved(place), Dml);
+    assert.equal(factors.factors, place.factors);
+    const coder = await new Autoencoder({ ...options, layers: '1', passes: 1 }).fit(rows);
+    const codes: AutoencoderModel = await load(await saved(coder), Autoencoder);
+    assert.equal(codes.transformOne(rows[0]!), coder.transformOne(rows[0]!));
+  });
+});
+
+test('hover texts name no file that the package lacks', () => {
+  const packed = /^src\/(apps\/api|engine\/(program|scheduler)|models\/custom)\//;
+  const files = readTree().filter(({ path }) => packed.test(path));
+  assert.ok(files.length > 40);
+  for (const { path } of files) {
+    const text = readFileSync(join(packageFolder, path), 'utf8');
+    for (const [comment] of text.matchAll(/\/\*\*[^]*?\*\//g)) {
+      assert.not.match(comment, /\.ts\b/, path);
+    }
+  }
+});
+
+const program = `
+import { crossValidate, Lasso, Logistic, load, Mf, RandomForest, train } from 'perpetuum';
+import type { Boosting, BoostingRegressor, Row } from 'perpetuum';
+interface Customer { age: number; city?: string; churned: boolean }
+export async function main(customers: Customer[]): Promise<void> {
+  const model = await new Logistic({ lambda: 1 }).fit(customers, 'churned');
+  await model.predict(customers);
+  await crossValidate(new Lasso(), customers, 'age');
+  await (await load('model', Mf)).recommend('alice');
+  await train({ model: 'mlr', data: 'a.csv' });
+}
+export async function compare(rows: Row[], target: string): Promise<void> {
+  for (const model of [new RandomForest(), new Lasso()]) {
+    await (await model.fit(rows, target)).score(rows);
+  }
+}
+export async function either(model: Boosting | BoostingRegressor, rows: Row[]): Promise<void> {
+  await (await model.fit(rows, 'churned')).predict(rows);
+}
+`;
+
+/** A minute: both compilers read all declarations, and the older one comes from the registry. */
+function testDeclarations(): Promise<void> {
+  return withFolder((folder) => {
+    const npm = ['install', '--no-audit', '--no-fund', 'typescript@5', '@types/node@20'];
+    const shell = process.platform === 'win32';
+    writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }\n');
+    const installed = spawnSync('npm', npm, { cwd: folder, encoding: 'utf8', shell });
+    assert.is(installed.status, 0, installed.stderr);
+    symlinkSync(packageFolder, join(folder, 'node_modules/perpetuum'), 'junction');
+    for (const name of ['program.mts', 'program.cts']) writeFileSync(join(folder, name), program);
+    writeFileSync(join(folder, 'wrong.mts'), program.replace("'churned')", "'churnd')"));
+    const strict = ['--strict', '--exactOptionalPropertyTypes', '--skipLibCheck', 'false'];
+    const target = ['--noEmit', '--target', 'es2022', '--lib', 'es2022', '--module', 'nodenext'];
+    for (const from of [folder, packageFolder]) {
+      const compiler = join(from, 'node_modules/typescript/bin/tsc');
+      const check = (...files: string[]) => {
+        const asked = [compiler, ...strict, ...target, '--types', 'node', ...files];
+        return spawnSync(process.execPath, asked, { cwd: folder, encoding: 'utf8' }).stdout;
+      };
+      assert.is(check('program.mts', 'program.cts'), '');
+      assert.match(check('wrong.mts'), /^wrong\.mts.*error TS/);
+    }
+  });
+}
+
+if (all) {
+  test('the declarations pass strict compilers, old and new, without the DOM', testDeclarations);
+}
+
+test.after(close);
+test.run();

@@ -1,0 +1,228 @@
+// Warm starts on a later batch, whose categories, classes, words, users and items differ from the model's.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createPrng } from '../../../src/base/prng.ts';
+import * as P from '../../../src/index.ts';
+import { contentsOf, floatsOf } from '../../../src/apps/api/fitted.ts';
+
+const prng = createPrng(3);
+const one = { threads: 1 };
+const times = <T>(count: number, make: (i: number) => T) =>
+  Array.from({ length: count }, (_, i) => make(i));
+const near = (found: number, wanted: number, slack: number, what: string) =>
+  assert.ok(Math.abs(found - wanted) <= slack, `${what}: ${found}, expected ${wanted}`);
+const tensor = (model: object, name: string) => floatsOf(contentsOf(model)!, name)!;
+
+const levels: Record<string, number> = { north: 100, south: 300, west: 500, east: 700 };
+const regions = Object.keys(levels);
+const flats = (count: number, some: readonly string[], size?: number) =>
+  times(count, (i) => {
+    const row = {
+      size: size ?? 20 + prng.below(60),
+      region: some[i % some.length]!,
+      age: prng.below(10),
+    };
+    return { ...row, price: levels[row.region]! + row.size + 5 * row.age + prng.uniform() };
+  });
+const first = flats(150, ['north', 'south', 'west']);
+const priceIn = (model: P.NumberModel, region: string) =>
+  model.predictOne({ size: 50, age: 5, region });
+
+test('linear models: absent categories and constant columns keep their effect, new ones are learnt', async () => {
+  const batches = [
+    flats(60, ['south', 'west']),
+    flats(60, ['west', 'east']),
+    flats(60, ['east']),
+    flats(60, ['north', 'south', 'west'], 30),
+  ];
+  for (const Model of [P.Lasso, P.ElasticNet]) {
+    const options = { ...one, lambda: 1e-3, standardize: true };
+    const warmStart = await new Model(options).fit(first, 'price');
+    for (const [b, batch] of batches.entries()) {
+      const turned = batch.map(({ price, age, region, size }) => ({ price, age, region, size }));
+      const model = await new Model({ ...options, warmStart }).fit(turned, 'price');
+      const hasEast = batch.some(({ region }) => region === 'east');
+      for (const region of regions.slice(0, hasEast ? 4 : 3)) {
+        near(priceIn(model, region), levels[region]! + 75.5, 2, `batch ${b}, ${region}`);
+      }
+    }
+  }
+});
+
+test('a step of size zero changes no prediction, also for a new category', async () => {
+  const batch = flats(60, ['west', 'east']);
+  const still = { learningRate: 1e-30, passes: 1 };
+  const fits = {
+    dnn: (more: object) => new P.DnnRegressor({ ...one, passes: 5, ...more }),
+    boosting: (more: object) => new P.BoostingRegressor({ ...one, trees: 10, ...more }),
+    forest: (more: object) =>
+      new P.RandomForestRegressor({ ...one, trees: 5 }).clone(
+        'warmStart' in more ? { warmStart: more.warmStart as never } : {},
+      ),
+  };
+  for (const [name, create] of Object.entries(fits)) {
+    const warmStart = await create({}).fit(first, 'price');
+    const model = await create({ ...still, warmStart }).fit(batch, 'price');
+    for (const region of regions) {
+      near(priceIn(model, region), priceIn(warmStart, region), 1e-3, `${name}, ${region}`);
+    }
+  }
+});
+
+const centres: Record<string, readonly [number, number]> = {
+  a: [0, 0],
+  b: [4, 0],
+  c: [0, 4],
+  d: [4, 4],
+};
+const points = (count: number, kinds: string) =>
+  times(count, (i) => {
+    const kind = kinds[i % kinds.length]!;
+    const [x, y] = centres[kind]!.map((value) => value + prng.uniform());
+    return { x: x!, y: y!, kind };
+  });
+
+test('classifiers keep absent classes, append new ones, and are not changed by a single class', async () => {
+  const said = (model: P.ClassModel<P.AnyLabel>, kinds: string) =>
+    points(kinds.length, kinds)
+      .map((row) => model.predictOne(row))
+      .join('');
+  for (const Model of [P.Mlr, P.Svm, P.Dnn, P.Neighbours]) {
+    const warmStart = await new Model(one).fit(points(90, 'abc'), 'kind');
+    const update = (kinds: string) =>
+      new Model({ ...one, warmStart }).fit(points(60, kinds), 'kind');
+    assert.is(said(await update('cb'), 'abc'), 'abc', Model.name);
+    assert.is(said(await update('b'), 'abc'), 'abc', Model.name);
+    assert.is(said(await update('dcba'), 'abcd'), 'abcd', Model.name);
+  }
+});
+
+test('rows of numbers: labels keep their types, and sparse rows may add columns', async () => {
+  const sparse = (columns: number, index: readonly number[]) => {
+    return {
+      columns,
+      index,
+      value: index.map(() => 1),
+      rowStart: times(index.length + 1, (i) => i),
+    };
+  };
+  const warmStart = await new P.Mlr(one).fit(sparse(3, [0, 1, 2, 0, 1, 2]), [7, 8, 9, 7, 8, 9]);
+  const model = await new P.Mlr({ ...one, warmStart }).fit(
+    sparse(4, [1, 2, 3, 1, 2, 3]),
+    [8, 9, 5, 8, 9, 5],
+  );
+  assert.equal(await model.predict(sparse(4, [0, 1, 2, 3])), [7, 8, 9, 5]);
+});
+
+test('texts in a table: absent words keep their weights and rarity, and later columns follow', async () => {
+  const reviews = (good: string, bad: string) =>
+    times(40, (i) => ({
+      text: `${i % 2 ? good : bad} film`,
+      year: prng.below(9),
+      liked: i % 2 === 1,
+    }));
+  const options = { ...one, table: { text: ['text'], tfIdf: true } };
+  const warmStart = await new P.Logistic(options).fit(reviews('great', 'awful'), 'liked');
+  const model = await new P.Logistic({ ...one, warmStart }).fit(reviews('superb', 'dull'), 'liked');
+  const said = ['great', 'awful', 'superb', 'dull'].map((text) =>
+    model.predictOne({ text, year: 4 }),
+  );
+  assert.equal(said, [true, false, true, false]);
+  // The words are awful, film, great.
+  for (const word of [0, 2])
+    assert.is(tensor(model, 'weights')[word], tensor(warmStart, 'weights')[word]);
+});
+
+test('models of patterns keep their scales, and the parameters of absent categories', async () => {
+  const batch = flats(40, ['west', 'east']).map((row) => ({ ...row, size: 3 * row.size }));
+  const kmeans = new P.Kmeans({ ...one, clusters: 3, standardize: true });
+  const pca = new P.Pca({ ...one, components: 2, standardize: true });
+  const nmf = new P.Nmf({ ...one, rank: 2, passes: 5 });
+  for (const [estimator, name] of [
+    [kmeans, 'centres'],
+    [pca, 'scales'],
+    [nmf, 'parts'],
+  ] as const) {
+    const warmStart = await estimator.fit(first);
+    const model = await estimator.clone({ warmStart }).fit(batch);
+    // The columns are size, north, south, west, (east,) age, price.
+    const [before, after] = [tensor(warmStart, name), tensor(model, name)];
+    assert.is(after.length / 7, before.length / 6);
+    assert.equal(after.subarray(1, 3), before.subarray(1, 3), name);
+    if (estimator !== nmf) assert.is(tensor(model, 'scales')[0], tensor(warmStart, 'scales')[0]);
+  }
+});
+
+const tastes = times(60, () => 2 * prng.uniform() - 1);
+const truth = (user: number, item: number) => 3 + 2 * tastes[user]! * tastes[40 + item]!;
+const ratings = (id: (row: number) => P.Id, [u0, u1]: number[], [i0, i1]: number[]) =>
+  times(u1! - u0!, (u) => times(i1! - i0!, (i) => [u0! + u, i0! + i] as const))
+    .flat()
+    .map(([user, item]) => ({ user: id(user), item: id(item), rating: truth(user, item) }));
+
+test('mf keeps absent users and items, and its mean; new ones are learnt', async () => {
+  const cases = [
+    ['sgd', (row: number) => `n${row}`],
+    ['als', (row: number) => row + 1],
+    ['ccd', (row: number) => row * 10_000_000],
+  ] as const;
+  for (const [solver, id] of cases) {
+    const options = { ...one, rank: 2, solver };
+    const warmStart = await new P.Mf(options).fit(ratings(id, [0, 30], [0, 15]));
+    const model = await new P.Mf({ ...options, warmStart }).fit(ratings(id, [20, 40], [5, 20]));
+    const absent = ratings(id, [0, 20], [0, 5]);
+    assert.equal(await model.predict(absent), await warmStart.predict(absent), solver);
+    const { rmse = NaN } = await model.score(ratings(id, [0, 40], [0, 20]));
+    const { rmse: onBatch = NaN } = await model.score(ratings(id, [20, 40], [5, 20]));
+    near(model.summary.metrics['trainRmse']!, onBatch, 1e-6, 'reported RMSE');
+    assert.ok(rmse < 0.15, `${solver}: ${rmse}`);
+    const exclude = times(5, (i) => id(15 + i));
+    const best = async (one: typeof model) =>
+      (await one.recommend(id(3), { exclude })).map(({ item }) => item);
+    assert.equal(await best(model), await best(warmStart), solver);
+  }
+});
+
+test('sparse coding: atoms keep absent categories, and a length of at most 1', async () => {
+  const rows = (some: readonly string[]) =>
+    flats(40, some).map(({ region, age }) => ({ region, age: age / 9 }));
+  const estimator = new P.SparseCoding({ ...one, atoms: 2, lambda: 0.1, passes: 5 });
+  const warmStart = await estimator.fit(rows(['north', 'south', 'west']));
+  const atoms = tensor(
+    await estimator.clone({ warmStart }).fit(rows(['south', 'west'])),
+    'dictionary',
+  );
+  for (const at of [0, 4]) {
+    assert.is(atoms[at], tensor(warmStart, 'dictionary')[at]);
+    assert.ok(Math.hypot(...atoms.subarray(at, at + 4)) <= 1 + 1e-6);
+  }
+});
+
+test('mf: a step of size zero on higher ratings changes no prediction', async () => {
+  const all = ratings(String, [0, 30], [0, 15]);
+  const higher = all.slice(0, 90).filter(({ rating }) => rating > 3);
+  for (const bias of [true, false]) {
+    const warmStart = await new P.Mf({ ...one, rank: 2, bias }).fit(all);
+    const model = await new P.Mf({ ...one, bias, warmStart, learningRate: 1e-30 }).fit(higher);
+    const pairs = [...all, { user: 'stranger', item: '3' }];
+    const before = await warmStart.predict(pairs);
+    (await model.predict(pairs)).forEach((value, i) => near(value, before[i]!, 1e-5, `pair ${i}`));
+  }
+});
+
+test('lda keeps absent words and topics, and learns new words', async () => {
+  const texts = (count: number, topics: readonly string[], letters: string) =>
+    times(count, (d) =>
+      times(20, () => topics[d % topics.length]! + letters[prng.below(letters.length)]!).join(' '),
+    );
+  const options = { ...one, topics: 2, alpha: 0.1, passes: 30 };
+  const warmStart = await new P.Lda(options).fit(texts(40, ['river', 'money'], 'abcdef'));
+  const model = await new P.Lda({ ...options, warmStart }).fit(texts(10, ['river'], 'defgh'));
+  const asked = [...texts(2, ['river', 'money'], 'abc'), ...texts(1, ['river'], 'gh')];
+  const [river, money] = await warmStart.transform(asked);
+  const after = await model.transform(asked);
+  [river!, money!, river!].forEach(([share], i) => near(after[i]![0]!, share!, 0.05, `text ${i}`));
+});
+
+test.after(P.close);
+test.run();

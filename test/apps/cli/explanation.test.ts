@@ -1,0 +1,204 @@
+// The output of explain: whole texts at 80 columns, which also fit into 60.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { explanationText } from '../../../src/apps/cli/explanation.ts';
+import type { ColumnExplained, Explanation } from '../../../src/models/explain/explanation.ts';
+
+const usual = { width: 80, all: false };
+
+const effect = (change: string, adds: number) => ({ change, adds });
+const columns: readonly ColumnExplained[] = [
+  {
+    name: 'last_login_days',
+    gain: 0.4,
+    curve: [],
+    coefficient: 0.0588,
+    effect: effect('10 more', 0.588),
+  },
+  {
+    name: 'plan',
+    gain: 0.3,
+    curve: [],
+    categories: [
+      { value: 'free', coefficient: 1 },
+      { value: 'team', coefficient: -0.76 },
+    ],
+    effect: effect('free, not team', 1.76),
+  },
+  {
+    name: 'age',
+    gain: 0.01,
+    curve: [],
+    minor: true,
+    coefficient: -0.001,
+    effect: effect('10 more', -0.01),
+  },
+];
+const churn: Explanation = {
+  score: 'log odds of churned = yes',
+  unit: 'log odds',
+  subject: 'churned = yes',
+  mean: -0.8,
+  intercept: -2.31,
+  columns,
+};
+
+test('explain: a linear model says what a change of a column does', () => {
+  assert.is(
+    explanationText(churn, usual),
+    `What changes the odds of churned = yes
+
+  column           change           odds  coefficient
+  last_login_days  10 more         × 1.8       0.0588
+  plan             free, not team  × 5.8         1.76
+
+Hardly matter: age.
+Intercept -2.31; rows have 31.0 % on average.
+`,
+  );
+  const all = explanationText(churn, { width: 80, all: true });
+  assert.match(all, /\n {19}team +× 0\.47 +-0\.76\n/);
+  assert.match(all, /\n  age +10 more +× 0\.99 +-0\.001\n/);
+  assert.not.match(all, 'Hardly');
+});
+
+test('explain: a linear model says how sure it is', () => {
+  const sure = columns.map((column) => {
+    return { ...column, effect: { ...column.effect!, margin: 0.2 } };
+  });
+  assert.match(
+    explanationText({ ...churn, columns: sure }, usual),
+    `
+  column           change                odds (95 %)  coefficient
+  last_login_days  10 more         × 1.8 (1.5 … 2.2)       0.0588
+  plan             free, not team  × 5.8 (4.8 … 7.1)         1.76
+`,
+  );
+  const prices = explanationText(
+    { ...churn, unit: 'number', columns: sure },
+    { ...usual, all: true },
+  );
+  assert.match(prices, /last_login_days +10 more +\+0\.588 ± 0\.2 +0\.0588 ± 0\.02\n/);
+  const narrow = explanationText({ ...churn, columns: sure }, { ...usual, width: 60 });
+  assert.not.match(narrow, 'coefficient');
+});
+
+const curve = (scores: readonly number[], from: string, to: string) =>
+  scores.map((score, i) => ({ score, at: i === 0 ? from : to, x: i }));
+const forest: Explanation = {
+  score: 'share of the trees of churned = yes',
+  unit: 'share',
+  subject: 'churned = yes',
+  mean: 0.3,
+  metric: 'accuracy',
+  quality: 0.762,
+  tried: 1000,
+  columns: [
+    {
+      name: 'last_login_days',
+      gain: 0.402,
+      share: 0.958,
+      margin: 0.041,
+      curve: curve([0.2, 0.4, 0.8], '0', '154'),
+    },
+    {
+      name: 'city',
+      gain: 0.201,
+      share: 0.042,
+      margin: 0.06,
+      minor: true,
+      curve: curve([0.3, 0.32], 'Rome', 'Paris'),
+    },
+  ],
+  row: {
+    number: 3,
+    prediction: 'no',
+    mean: 0.3,
+    score: 0.12,
+    parts: [{ name: 'last_login_days', cell: '4', adds: -0.18 }],
+  },
+};
+
+test('explain: curves have one scale, and columns an importance with its margin', () => {
+  assert.is(
+    explanationText(forest, usual),
+    `How the chance of churned = yes changes with each column alone: from 20.0 % (▁)
+to 80.0 % (█).
+
+  column           importance  by its value
+  last_login_days    96 ± 4 %  ▁▃█  0 … 154
+  city                4 ± 6 %  ▂▂  Rome … Paris
+
+Right for 76.2 % of 1,000 rows. Importance is how much worse predictions are
+when the column is shuffled, as a share of all columns.
+
+Row 3: no. For churned = yes it has 12.0 %, where a mean row has 30.0 %.
+
+  -18.0 %  last_login_days  4
+`,
+  );
+});
+
+const centre = (age: string, apart: number, plan: string) => [
+  { name: 'age', value: age, overall: '46', apart },
+  { name: 'plan', value: plan, overall: 'free 40 %', apart: 0.1 },
+];
+const segments: Explanation = {
+  score: 'clusters',
+  columns: [],
+  clusters: [
+    { cluster: 0, rows: 1060, centre: centre('24.6', -1.3, 'free 41 %') },
+    { cluster: 1, rows: 940, centre: centre('65', 1.2, 'pro 38 %') },
+  ],
+};
+
+test('explain: clusters stand side by side, with their rows and centres', () => {
+  assert.is(
+    explanationText(segments, usual),
+    `  cluster          0          1         all
+  rows         1,060        940       2,000
+  age           24.6*        65*         46
+  plan     free 41 %   pro 38 %   free 40 %
+
+* far from the mean of all rows
+`,
+  );
+  const [first] = segments.clusters!;
+  const clusters = Array.from({ length: 12 }, (_, cluster) => ({ ...first!, cluster }));
+  const text = explanationText({ ...segments, clusters }, usual);
+  assert.match(
+    text,
+    /^  cluster +rows +age +plan +differs most in\n  0 +1,060 +24\.6\* +free 41 % +age\n/,
+  );
+});
+
+test('explain: texts fit 60 columns', () => {
+  const long = columns.map((column) => ({
+    ...column,
+    name: `${column.name} ${'long '.repeat(9)}`,
+  }));
+  const texts = [forest, churn, { ...churn, columns: long }, segments].map((one) =>
+    explanationText(one, { width: 60, all: false }),
+  );
+  for (const line of texts.join('').split('\n')) assert.ok([...line].length <= 60, line);
+});
+
+test('explain: curves between numbers that are close together say which', () => {
+  const near = { ...forest.columns[0]!, curve: curve([42.013, 42.041], '0', '9') };
+  const text = explanationText({ ...forest, unit: 'number', mean: 42, columns: [near] }, usual);
+  assert.match(text, 'from 42.013 (▁) to 42.041 (█)');
+});
+
+test('explain: a linear model without any weight has no empty table', () => {
+  const minor = columns.map((column) => ({ ...column, minor: true as const }));
+  assert.is(
+    explanationText({ ...churn, columns: minor }, usual),
+    `No column changes the odds of churned = yes much.
+
+Hardly matter: last_login_days, plan, age.
+Intercept -2.31; rows have 31.0 % on average.
+`,
+  );
+});
+
+test.run();

@@ -1,0 +1,251 @@
+// Command lines that are refused, as a table: each with the exact message, which says what to type instead.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { SystemError } from '../../../src/base/errors.ts';
+import { parse } from '../../../src/apps/cli/arguments/parse.ts';
+import { fakeModels } from '../../helpers/fake-models.ts';
+
+/** Splits on spaces; no argument of these tests has one. */
+const request = (line: string) => parse(line === '' ? [] : line.split(' '), fakeModels);
+
+const explains = 'explains all options';
+const trainHelp = `perpetuum train mlr --help all ${explains}`;
+const ownPath = 'a program of your own ends in .js, .mjs or .ts';
+const lists = 'perpetuum --help lists the commands';
+const finds = 'perpetuum train auto data.csv finds a model for a table';
+
+/** The line, the first line of the message, and the others. */
+const invalid: readonly (readonly [string, string, string])[] = [
+  ['', 'a command is missing', `perpetuum demo is a first run\n${lists}`],
+  ['tran mlr a', 'there is no command "tran": did you mean train?', lists],
+  ['xyzzy', 'there is no command "xyzzy"', lists],
+  ['data.csv', 'there is no command "data.csv"', `${finds}\n${lists}`],
+  [
+    '--threads 2 train mlr a',
+    'perpetuum has no option --threads',
+    'options of a command stand after it: perpetuum train MODEL DATA --threads 2',
+  ],
+  ['train', 'perpetuum train needs MODEL and DATA', 'perpetuum models lists the models'],
+  [
+    'train mrl a',
+    'there is no model "mrl": did you mean mlr?',
+    `perpetuum models lists the models\n${ownPath}`,
+  ],
+  [
+    'train softmax a',
+    'there is no model "softmax": did you mean mlr?',
+    `perpetuum models lists the models\n${ownPath}`,
+  ],
+  [
+    'train data.csv',
+    'there is no model "data.csv"',
+    `${finds}\nperpetuum models lists the models\n${ownPath}`,
+  ],
+  [
+    'train mlr',
+    'perpetuum train mlr needs DATA',
+    'name one or more files: perpetuum train mlr DATA …',
+  ],
+  [
+    'train mlr a --lamda 1',
+    'perpetuum train mlr has no option --lamda: did you mean --lambda?',
+    'perpetuum train mlr --help all lists the options',
+  ],
+  [
+    'train --lamda 1 mlr a',
+    'perpetuum train has no option --lamda: did you mean --lambda?',
+    'perpetuum train --help all lists the options',
+  ],
+  [
+    'train mlr a --rank 3',
+    'perpetuum train mlr has no option --rank',
+    'perpetuum train mlr --help all lists the options',
+  ],
+  [
+    'train mlr a --toString',
+    'perpetuum train mlr has no option --toString',
+    'perpetuum train mlr --help all lists the options',
+  ],
+  [
+    'train mlr a --weights w',
+    'perpetuum train mlr has no --weights',
+    'the model takes all rows alike',
+  ],
+  [
+    'train mlr a --ignore id',
+    'perpetuum train mlr has no --ignore',
+    '--drop COLUMN leaves a column out',
+  ],
+  [
+    'train mlr a --page p.html',
+    'perpetuum train mlr has no --page',
+    'save the model with --out DIR: perpetuum explain DIR --page FILE draws what decides in it, and\n' +
+      'perpetuum evaluate DIR DATA --page FILE how good it is',
+  ],
+  [
+    'train mlr a -x',
+    'perpetuum train mlr has no option -x',
+    'perpetuum train mlr --help all lists the options',
+  ],
+  [
+    'train ./p.mjs a --lambda 1',
+    'perpetuum train ./p.mjs has no option --lambda',
+    "a program's own options are given as --set NAME=VALUE",
+  ],
+  [
+    'train mlr a --set x=1',
+    '--set is for programs of your own, got "x=1"',
+    'perpetuum train mlr --help lists the options of mlr',
+  ],
+  ['train ./p.mjs a --set x', '--set must be NAME=VALUE, got "x"', 'for example --set lambda=0.1'],
+  ['train ./p.mjs a --set x=1 --set x=2', '--set x must be given once', 'leave one of them out'],
+  [
+    'train mlr a --test t --cross-validate 5',
+    'the model is evaluated on the rows of --test FILE alone',
+    'leave out --cross-validate, or the file',
+  ],
+  [
+    'train mlr a --test t --test 20% --threshold .2',
+    'the model is evaluated on the rows of --test FILE alone',
+    'leave out --test N%, or the file',
+  ],
+  ['train mlr a --threads 0', '--threads must be an integer from 1 to 64, got "0"', trainHelp],
+  ['train mlr a --threads 65', '--threads must be an integer from 1 to 64, got "65"', trainHelp],
+  ['train mlr a --threads two', '--threads must be an integer from 1 to 64, got "two"', trainHelp],
+  ['train mlr a --threads 1.5', '--threads must be an integer from 1 to 64, got "1.5"', trainHelp],
+  ['train mlr a --threads -1', '--threads must be an integer from 1 to 64, got "-1"', trainHelp],
+  [
+    'train mlr a --threads',
+    '--threads needs a value, got the end of the line',
+    'write --threads N',
+  ],
+  ['train mlr a --out --json', '--out needs a value, got "--json"', 'write --out DIR'],
+  ['train mlr a --out=', '--out needs a value, got ""', 'write --out DIR'],
+  [
+    'train mlr a --threads 2 --threads 3',
+    '--threads must be given once, got 2 and 3',
+    'leave one of them out',
+  ],
+  [
+    'train mlr a --intercept --no-intercept',
+    '--intercept must be given once, got yes and no',
+    'leave one of them out',
+  ],
+  ['train mlr a --json=yes', '--json takes no value, got "yes"', 'write --json alone'],
+  [
+    'train mlr a --intercept=no',
+    '--intercept takes no value, got "no"',
+    'write --intercept or --no-intercept',
+  ],
+  [
+    'train mlr a --consistency batch',
+    '--consistency must be one of bsp, ssp, essp, async, auto, got "batch": did you mean --solver batch?',
+    trainHelp,
+  ],
+  ['train mlr a --passes 0', '--passes must be an integer >= 1, got "0"', trainHelp],
+  ['train mlr a --tolerance nan', '--tolerance must be a number >= 0, got "nan"', trainHelp],
+  ['train mlr a --seed -1', '--seed must be an integer from 0 to 4294967295, got "-1"', trainHelp],
+  ['train mlr a --partitions 0', '--partitions must be an integer >= 1, got "0"', trainHelp],
+  [
+    'train mlr a --deadline 0',
+    '--deadline must be a number above 0, at most 2000000, got "0"',
+    trainHelp,
+  ],
+  ['train mlr a --staleness -1', '--staleness must be an integer >= 0, got "-1"', trainHelp],
+  [
+    'train mlr a --consistency bsp --staleness 2',
+    '--staleness must be 0 with --consistency bsp, got 2',
+    'leave it out, or use --consistency ssp or essp',
+  ],
+  [
+    'train mlr a --consistency esp',
+    '--consistency must be one of bsp, ssp, essp, async, auto, got "esp": did you mean bsp?',
+    trainHelp,
+  ],
+  [
+    'train mlr a --format parquet',
+    '--format must be one of libsvm, mtx, csv, ratings, idx, images, bow, lda-c, text, got "parquet"',
+    trainHelp,
+  ],
+  ['train mlr a --every 5m', '--every needs --checkpoint DIR', 'add --checkpoint DIR'],
+  [
+    'train mlr a --checkpoint d --every soon',
+    '--every must be a time such as 60s, 10m or 2h, got "soon"',
+    'for example 5m',
+  ],
+  [
+    'train mlr a --checkpoint d --audit',
+    '--checkpoint does not go with --audit',
+    'leave out one of them',
+  ],
+  [
+    'train mlr a --delimiter 5',
+    '--delimiter must be tab, or one character other than a-z, A-Z, 0-9, _ . + - and the double quote, got "5"',
+    "for example --delimiter ';'",
+  ],
+  ['train mlr a --lambda -1', '--lambda must be a number >= 0, got "-1"', trainHelp],
+  ['train mlr a --learning-rate 0', '--learning-rate must be a number > 0, got "0"', trainHelp],
+  [
+    'train mlr a --solver bach',
+    '--solver must be one of sgd, batch, got "bach": did you mean batch?',
+    trainHelp,
+  ],
+  [
+    'train mf a --rank 513',
+    '--rank must be an integer from 1 to 512, got "513"',
+    `perpetuum train mf --help all ${explains}`,
+  ],
+  [
+    'predict',
+    'perpetuum predict needs MODELDIR and DATA',
+    'MODELDIR is the folder that perpetuum train --out wrote',
+  ],
+  [
+    'predict m',
+    'perpetuum predict m needs DATA',
+    'name one or more files: perpetuum predict m DATA …',
+  ],
+  [
+    'predict m a --probabilites',
+    'perpetuum predict has no option --probabilites: did you mean --probabilities?',
+    'perpetuum predict --help all lists the options',
+  ],
+  ['predict m a --yes', '--yes is for --page FILE', 'add it, or leave this out'],
+  [
+    'predict m a --as jsonl --raw',
+    '--raw is for --as csv: nothing else is changed for spreadsheets',
+    'leave it out',
+  ],
+  [
+    'evaluate m a --out x',
+    'perpetuum evaluate has no option --out',
+    'perpetuum evaluate --help all lists the options',
+  ],
+  [
+    'topics',
+    'perpetuum topics needs MODELDIR',
+    'MODELDIR is the folder that perpetuum train lda --out wrote',
+  ],
+  ['models x', 'perpetuum models takes no arguments, got "x"', 'write perpetuum models'],
+  [
+    'doctor --fast',
+    'perpetuum doctor has no option --fast',
+    'perpetuum doctor --help lists the options',
+  ],
+];
+
+for (const [line, wrong, next] of invalid) {
+  test(`perpetuum ${line || '(nothing)'}: refused`, () => {
+    try {
+      request(line);
+    } catch (error) {
+      assert.instance(error, SystemError);
+      assert.is((error as SystemError).code, 'ERR_CONFIG');
+      assert.is((error as SystemError).message, `${wrong}\n${next}`);
+      return;
+    }
+    assert.unreachable('it was accepted');
+  });
+}
+
+test.run();

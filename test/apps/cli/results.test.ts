@@ -1,0 +1,371 @@
+// Results as people read them: whole texts at 80 columns.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { parse } from '../../../src/apps/cli/arguments/parse.ts';
+import { resultText } from '../../../src/apps/cli/result.ts';
+import type { JobDone, TrainDone } from '../../../src/jobs/job.ts';
+import { judgeNumbers } from '../../../src/models/metrics/numbers.ts';
+import { metricsIn, type Report } from '../../../src/models/metrics/report.ts';
+import type { TopicsListing } from '../../../src/models/core/listings.ts';
+import type { Explanation } from '../../../src/models/explain/explanation.ts';
+import { metricName } from '../../../src/tools/dashboard/reading/progress.ts';
+import { fakeModels } from '../../helpers/fake-models.ts';
+import { judgeClasses } from '../../helpers/judge-classes.ts';
+import type { Unseen } from '../../../src/jobs/unseen-types.ts';
+
+const done: TrainDone = {
+  model: 'logistic',
+  objective: 0.51,
+  metrics: { trainAccuracy: 0.8 },
+  converged: true,
+  gap: 1e-6,
+  tolerance: 1e-5,
+  clocks: 9,
+  passes: 9,
+  threads: 2,
+  hosts: 1,
+  consistency: 'bsp',
+  staleness: 0,
+  seed: 1,
+  seconds: { load: 0.1, train: 0.5, total: 0.7 },
+  memoryBytesMax: 1e8,
+  bytesSent: 0,
+  links: [],
+  stalenessHistogram: [],
+  modelHash: '0123456789abcdef',
+  eventLoopLagP99Ms: 0,
+  out: 'churn',
+};
+const label = { name: 'churned', at: 8, classes: ['no', 'yes'] };
+
+function train(changes: Partial<TrainDone>, line = 'train mlr a', details = false): string {
+  const request = parse(line.split(' '), fakeModels);
+  if (request.kind !== 'job') throw new Error('not a job');
+  const result = { ...done, ...changes };
+  return resultText({ command: 'train', result }, request.job, { width: 80, details });
+}
+
+/** A report of so many rows of each class, said to be of each. */
+function reportOf(classes: readonly string[], counts: readonly (readonly number[])[]): Report {
+  const pairs = counts.flatMap((row, truth) =>
+    row.flatMap((rows, best) => Array.from({ length: rows }, () => [truth, best] as const)),
+  );
+  return judgeClasses({
+    classes,
+    truth: Int32Array.from(pairs, ([truth]) => truth),
+    best: Int32Array.from(pairs, ([, best]) => best),
+  })!;
+}
+
+const heldBack = (report: Report): Unseen => {
+  return { from: 'held back', metrics: metricsIn(report), report, folds: 1 };
+};
+
+const churned = reportOf(
+  ['no', 'yes'],
+  [
+    [483, 58],
+    [157, 102],
+  ],
+);
+
+test('train: with --cost, what its mistakes cost beside the cheaper plain guess', () => {
+  const unseen = heldBack({ ...churned, wanted: 'yes' } as typeof churned);
+  // 157 are missed, and 58 are false alarms; 541 are "no".
+  assert.match(
+    train({ unseen }, 'train mlr a --cost fn=5,fp=1'),
+    'cost 843; always saying "yes" would cost 541.',
+  );
+  assert.not.match(train({ unseen }), 'cost');
+});
+
+test('train: two classes beside a plain guess, and what comes next', () => {
+  const text = train({ learnt: { rows: 4000, columns: 7, label }, unseen: heldBack(churned) });
+  assert.is(
+    text,
+    `Predicts churned (no or yes) from 7 columns.
+
+Right for 73.1 % (± 3.2 %) of 800 rows held back; always saying "no": 67.6 %
+
+              said no  said yes
+  really no       483        58
+  really yes      157       102
+
+Finds 102 of 259 "yes" (39.4 %); of 160 that it calls "yes", 102 are.
+
+Saved in churn, trained in 0.70 s.
+
+Next:  perpetuum explain churn        what decides?
+       perpetuum predict churn FILE   for new rows
+`,
+  );
+});
+
+test('train: the next command has rows where explain needs them', () => {
+  const request = parse(['train', 'mlr', 'a'], fakeModels);
+  if (request.kind !== 'job' || request.job.command !== 'train') throw new Error('not a training');
+  const { job } = request;
+  const next = (changes: Partial<TrainDone>, options = {}) => {
+    const result = { ...done, ...changes };
+    const layout = { width: 80, details: false };
+    const text = resultText({ command: 'train', result }, { ...job, options }, layout);
+    return /perpetuum explain .*/.exec(text)?.[0];
+  };
+  const alone = 'perpetuum explain churn        what decides?';
+  const byRows = 'perpetuum explain churn FILE   what decides in these rows?';
+  assert.is(next({ model: 'svm' }), alone);
+  assert.is(next({ model: 'svm' }, { kernel: 'rbf' }), byRows);
+  assert.is(next({ model: 'dnn' }), byRows);
+  assert.is(next({ model: 'auto', chosen: { model: 'neighbours', options: {} } }), byRows);
+});
+
+test('train: a model that is no better than a guess is named so', () => {
+  const report = reportOf(
+    ['no', 'yes'],
+    [
+      [540, 1],
+      [258, 1],
+    ],
+  );
+  const text = train({ learnt: { rows: 4000, columns: 7, label }, unseen: heldBack(report) });
+  assert.match(
+    text,
+    'no better than the plain guess: the columns seem to say nothing about\n"churned".',
+  );
+  const good = train({ learnt: { rows: 4000, columns: 7, label }, unseen: heldBack(churned) });
+  assert.not.match(good, 'no better');
+});
+
+test('train: a rare class is told by its rows and its ranking, not by the share that is right', () => {
+  const judged = (rare: number, shift: number, folds = 1) => {
+    const truth = Int32Array.from({ length: 2000 }, (_, i) => (i < rare ? 1 : 0));
+    const chances = [...truth].map((y, i) => 0.01 + 0.2 * ((i % 7) / 7) + shift * y);
+    const probabilities = Float32Array.from(chances.flatMap((p) => [1 - p, p]));
+    const best = new Int32Array(2000);
+    const report = judgeClasses({ classes: ['no', 'yes'], truth, best, probabilities })!;
+    const unseen = { ...heldBack(report), folds };
+    const text = train({ learnt: { rows: 4000, columns: 7, label }, unseen });
+    return text.replaceAll('\n', ' ');
+  };
+  assert.match(judged(6, 0), /Only 6 rows of these are "yes": too few .* --cross-validate 5 tries/);
+  assert.not.match(judged(6, 0, 5), '--cross-validate');
+  assert.match(
+    judged(60, 0.2),
+    /curve 1.00\), but gives few .* --cost fn=10,fp=1 --positive yes says/,
+  );
+  assert.match(judged(60, 0), 'the columns seem to say nothing');
+});
+
+test('train: numbers of which a few large ones decide alone have another loss', () => {
+  const judged = (power: number) => {
+    const truth = Float64Array.from({ length: 200 }, (_, i) => Math.exp((power * i) / 200));
+    const report = judgeNumbers(
+      truth,
+      truth.map((y) => 1.3 * y),
+    )!;
+    const text = train({ learnt: { rows: 4000, columns: 7, label }, unseen: heldBack(report) });
+    return text.replaceAll('\n', ' ');
+  };
+  assert.match(judged(12), /"churned" is 100 times its median or more, .* --loss tweedie/);
+  assert.not.match(judged(4), '--loss tweedie');
+});
+
+test('train: a model that is hardly ever wrong is questioned', () => {
+  const judged = (wrong: number) => {
+    const report = reportOf(
+      ['no', 'yes'],
+      [
+        [540, 1],
+        [wrong, 259 - wrong],
+      ],
+    );
+    return train({ learnt: { rows: 4000, columns: 7, label }, unseen: heldBack(report) });
+  };
+  assert.match(judged(1), 'almost perfect. Does a column follow from "churned"');
+  assert.not.match(judged(9), 'almost perfect');
+});
+
+test('train: what holds for rows drawn at random is not said of others', () => {
+  const said = (by: 'time' | 'group' | 'copies') => {
+    const report = churned;
+    const others =
+      by === 'copies'
+        ? { by, copies: 1200, rows: 4000, report }
+        : { by, column: 'sold on', report };
+    const unseen = { ...heldBack(churned), others };
+    return train({ unseen }).replaceAll('\n', ' ');
+  };
+  assert.match(said('time'), 'Later rows, by "sold on", are harder to predict. Right');
+  assert.match(said('time'), "count on this. --time 'sold on' tries models so.");
+  assert.match(said('copies'), '1,200 of 4,000 rows are copies of others. Right for');
+  assert.match(said('group'), `Rows of the same "sold on" tell each other's answer`);
+  assert.match(said('group'), "count on this. --group 'sold on' tries models so.");
+});
+
+test('train: a test on rows that it has learnt from says so', () => {
+  const unseen = { ...heldBack(churned), from: 'files' as const, learntFrom: 700 };
+  const text = train({ learnt: { rows: 4000, columns: 7, label }, unseen });
+  assert.match(text, '700 of these rows are among those that it learnt from');
+});
+
+test('--quiet: the scores of a training, without advice; no files that were written', () => {
+  const request = parse('train mlr a --quiet'.split(' '), fakeModels);
+  if (request.kind !== 'job') throw new Error('not a job');
+  const look = { width: 80, details: false };
+  const both = (result: JobDone) =>
+    [false, true].map((quiet) => resultText(result, request.job, { ...look, quiet }));
+  const [loud = '', quiet] = both({ command: 'train', result: { ...done, out: 'm' } });
+  assert.match(loud, /Saved in m, .*\n\nNext: /s);
+  assert.is(quiet, '  train accuracy  80.00 %\n');
+  const listing = { rows: [], details: [], page: 't.html' } as unknown as TopicsListing;
+  const explanation = { columns: [], page: 'x.html', rows: 'x.csv' } as unknown as Explanation;
+  for (const [result, files] of [
+    [{ command: 'topics', model: 'lda', listing }, /page: open t.html in a browser\n$/],
+    [{ command: 'explain', model: 'mlr', explanation }, /open x.html .*\nwritten: x.csv\n$/],
+    [{ command: 'convert', model: 'mlr', to: 'm.onnx' }, /^written: m.onnx\n$/],
+    [
+      { command: 'evaluate', model: 'mlr', rows: 9, metrics: {}, page: 'an e.html' },
+      /\n\npage: open 'an e.html' in a browser\n$/,
+    ],
+  ] as const) {
+    const [said = '', silent = ''] = both(result);
+    assert.match(said, files);
+    assert.not.match(silent, /written|browser/);
+    assert.ok(said.startsWith(silent));
+  }
+});
+
+test('evaluate: the mean of squared distances is named so', () => {
+  const metrics = { inertia: 12, meanDistance: 3 };
+  const request = parse(['evaluate', 'm', 'a'], fakeModels);
+  if (request.kind !== 'job') throw new Error('not a job');
+  const text = resultText({ command: 'evaluate', model: 'kmeans', rows: 4, metrics }, request.job);
+  assert.match(text, /meanSquaredDistance +3\n/);
+  assert.is(metricName('meanDistance'), 'mean squared distance');
+});
+
+test('train: without other rows, the last line names the way to them', () => {
+  const text = train({ learnt: { rows: 4000, columns: 7, label }, out: null });
+  assert.is(
+    text,
+    `Predicts churned (no or yes) from 7 columns.
+
+  train accuracy  80.00 %
+
+Trained in 0.70 s.
+Not saved: --out DIR saves the model.
+How good is it on rows that it has not seen? --test 20% holds some back.
+`,
+  );
+});
+
+test('train: rows of a file, parts that differ, an end that came early', () => {
+  const folds = { ...heldBack(churned), folds: 5, metric: 'accuracy', scores: [0.7, 0.76, 0.71] };
+  assert.match(
+    train({ unseen: folds }),
+    'Tested 5 times, each on another part of the rows: accuracy 70.0 % to 76.0 %',
+  );
+  const files = { ...heldBack(churned), from: 'files' as const };
+  assert.match(train({ unseen: files }, 'train mlr a --test b.csv'), 'of 800 rows of b.csv;');
+  assert.match(train({ stoppedEarly: 'SIGTERM' }), 'Ended by SIGTERM, after 9 passes.');
+  const open = train({ converged: false });
+  assert.match(open, 'It has not converged after 9 passes: more --passes or a larger --tolerance.');
+});
+
+test('evaluate: many classes, the largest first', () => {
+  const classes = Array.from({ length: 12 }, (_, k) => `class ${k}`);
+  const counts = classes.map((_, i) =>
+    classes.map((__, j) => (i === j ? 10 + i : i === 11 && j === 0 ? 4 : 0)),
+  );
+  const report = reportOf(classes, counts);
+  const evaluated = {
+    command: 'evaluate',
+    model: 'mlr',
+    rows: report.rows,
+    metrics: metricsIn(report),
+    report,
+  } as const;
+  const request = parse(['evaluate', 'm', 'a'], fakeModels);
+  if (request.kind !== 'job') throw new Error('not a job');
+  const text = resultText(evaluated, request.job);
+  const start = `Right for 97.9 % (± 3.2 %) of 190 rows; always saying "class 11": 13.2 %
+
+  class     rows  precision   recall     F1
+  class 11    25    100.0 %   84.0 %  0.913
+  class 10    20    100.0 %  100.0 %  1.000
+`;
+  assert.is(text.slice(0, start.length), start);
+});
+
+test('train: numbers, beside their mean', () => {
+  const truth = Array.from({ length: 100 }, (_, i) => i);
+  const report = judgeNumbers(
+    truth,
+    truth.map((value, i) => value + (i % 2 === 0 ? 2 : -1)),
+  )!;
+  const price = { name: 'price', at: 3 };
+  const text = train({
+    model: 'lasso',
+    learnt: { rows: 400, columns: 3, label: price },
+    unseen: heldBack(report),
+  });
+  assert.is(
+    text.slice(0, text.indexOf('Saved')),
+    `Predicts the number price from 3 columns.
+
+Off by 1.5 (± 0.098) on average for 100 rows held back; always saying 49.5: by
+25
+
+Half of them are off by less than 1.5. Root mean squared error 1.58, r2 0.997.
+
+`,
+  );
+});
+
+test('evaluate: true numbers that are close together look different', () => {
+  const truth = Array.from({ length: 100 }, (_, i) => 42 + i / 10_000);
+  const report = judgeNumbers(
+    truth,
+    truth.map((value) => value + 0.001),
+  )!;
+  const text = train({ model: 'lasso', unseen: heldBack(report) }, 'train mlr a', true);
+  assert.match(text, 'always saying 42.00495: by\n0.0025\n');
+  assert.match(text, /\n  42 to 42\.0009 +10 +0\.001 +0\.001 high\n  42\.001 to 42\.0019 /);
+});
+
+test('results: a simulated program without a loss has no objective, and no NaN', () => {
+  const policy = {
+    consistency: 'bsp',
+    staleness: 0,
+    secondsToObjective: 0,
+    seconds: 1,
+    objective: NaN,
+    clocks: 3,
+    meanStaleness: 0,
+    stalenessHistogram: [],
+    objectives: [],
+    waited: 0,
+    bytesSentPerHost: 0,
+    passes: [],
+    modelHash: '',
+    traceHash: '',
+  } as const;
+  const result = {
+    model: 'own',
+    hosts: 2,
+    threads: 1,
+    seed: 1,
+    target: null,
+    pushMs: 5,
+    measuredPushMs: 1,
+    policies: [policy],
+    traceHash: '',
+  };
+  const request = parse(['train', 'mlr', 'a'], fakeModels);
+  assert.ok(request.kind === 'job');
+  const text = resultText({ command: 'simulate', result }, request.job);
+  assert.match(text, /bsp .* none /);
+  assert.not.match(text, 'NaN');
+});
+
+test.run();

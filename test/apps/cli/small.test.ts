@@ -1,0 +1,215 @@
+// Small jobs run in the process of the command, with the same results and exit codes as other jobs.
+import { spawnSync } from 'node:child_process';
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
+import { gzipSync } from 'node:zlib';
+import { randomBytes } from 'node:crypto';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { loadCompiled } from '../../../src/base/compiled.ts';
+import { limits } from '../../../src/base/limits.ts';
+import { areSmall } from '../../../src/base/small-files.ts';
+import { parse } from '../../../src/apps/cli/arguments/parse.ts';
+import { isSmallJob } from '../../../src/apps/cli/small-job.ts';
+import { models } from '../../helpers/registry.ts';
+import { some } from '../../helpers/long.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'perpetuum-small-'));
+test.after(() => rmSync(folder, { recursive: true, force: true }));
+const file = (name: string, text: string | Uint8Array) => {
+  writeFileSync(join(folder, name), text);
+  return join(folder, name);
+};
+
+// More than `limits.threadlessBytes`.
+const rows = Array.from({ length: 300 }, (_, i) => `${i % 7},${(i * i) % 11},${i % 3}`).join('\n');
+const table = file('table.csv', rows);
+const command = fileURLToPath(new URL('./cli.js', import.meta.url));
+
+function perpetuum(...args: string[]) {
+  const run = spawnSync(process.execPath, [command, ...args], {
+    encoding: 'utf8',
+    timeout: 60_000,
+    // A quick machine prints more than the usual megabyte in a second.
+    maxBuffer: 2 ** 28,
+  });
+  const last = run.stdout.trim().split('\n').at(-1) ?? '';
+  return {
+    ...run,
+    done: last.startsWith('{') ? (JSON.parse(last) as Record<string, unknown>) : {},
+  };
+}
+
+test('small: a file is small by its bytes, and a compressed one may be large', () => {
+  const most = 4096;
+  assert.ok(areSmall([table], most));
+  assert.ok(areSmall([table, folder], most), 'a folder is its files');
+  assert.not(areSmall([file('large.csv', '1,2\n'.repeat(most / 4 + 1))], most));
+  const zeros = (lines: number) => [file('zeros.csv.gz', gzipSync('0,0\n'.repeat(lines)))];
+  assert.ok(areSmall(zeros(most / 4), most), 'gzip says how much there is');
+  assert.not(areSmall(zeros(most / 4 + 1), most));
+  const parts = Buffer.concat([gzipSync(randomBytes(most)), gzipSync('0,0\n')]);
+  assert.not(areSmall([file('parts.csv.gz', parts)], most), 'but only of its last part');
+  assert.not(areSmall([file('some.csv.bz2', 'BZh91AY&SY')], most));
+  assert.not(areSmall([join(folder, 'nothing')], most));
+  for (const name of ['large.csv', 'zeros.csv.gz', 'parts.csv.gz', 'some.csv.bz2'])
+    rmSync(join(folder, name));
+});
+
+test('small: models of a few passes do without threads on larger files, unless they have more to do', () => {
+  const large = file('large.csv', `a,b,y\n${'1,2,3\n2,1,4\n'.repeat(limits.smallJobBytes / 8)}`);
+  const isSmall = (...args: string[]) => {
+    const request = parse(['train', ...args], models);
+    return request.kind === 'job' && isSmallJob(request);
+  };
+  assert.ok(isSmall('logistic', large));
+  assert.ok(isSmall('logistic', large, '--threads', '1'));
+  assert.ok(isSmall('logistic', large, '--threads', '2'), 'all defaults: at most two threads');
+  for (const more of [
+    ['--threads', '2', '--lambda', '0.1'],
+    ['--threads', '2', '--passes', '1000'],
+    ['--path', '5'],
+    ['--updates', 'independent'],
+  ]) {
+    assert.not(isSmall('logistic', large, ...more), more.join(' '));
+  }
+  assert.ok(isSmall('kmeans', large, '--clusters', '2'));
+  assert.not(isSmall('svm', large, '--kernel', 'rbf'));
+  assert.not(isSmall('boosting', large));
+  rmSync(large);
+});
+
+const lines = [
+  ['lasso', '--lambda', '0.1'],
+  ['mlr', '--consistency', 'bsp'],
+  ['kmeans', '--clusters', '3'],
+  ['pca', '--components', '2'],
+  ['dml', '--passes', '20'],
+];
+for (const line of some(lines, 2)) {
+  test(`small: ${line[0]} has the model that threads find`, () => {
+    const [model = '', ...options] = line;
+    const args = ['train', model, table, ...options, '--json', '--quiet'];
+    const small = perpetuum(...args);
+    const threaded = perpetuum(...args, '--threads', '2');
+    assert.is(small.status, 0, small.stderr);
+    assert.is(small.done['modelHash'], threaded.done['modelHash']);
+    assert.is(small.done['objective'], threaded.done['objective']);
+  });
+}
+
+test('small: deadlines, mistakes and faults end a run as elsewhere', () => {
+  const endless = ['mlr', table, '--solver', 'sgd', '--passes', '100000000', '--quiet'];
+  // A busy machine takes more than a second to begin.
+  const late = perpetuum('train', ...endless, '--deadline', '3', '--json');
+  assert.is(late.status, 124, late.stderr);
+  assert.is(late.done['stoppedEarly'], 'deadline', late.stderr);
+  const wrong = perpetuum('train', 'lasso', file('wrong.csv', '1,2\n"3,4\n'));
+  assert.is(wrong.status, 3, wrong.stderr);
+  assert.match(wrong.stderr, /ERR_DATA .*wrong\.csv:2/);
+});
+
+/** Source files of models in the code that a command reads. */
+function modelFilesOf(...args: string[]): readonly string[] {
+  const [hook, list] = [join(folder, 'hook.cjs'), join(folder, 'read.txt')];
+  const text = `const fs = require('node:fs'), { readFileSync } = fs, read = [];
+fs.readFileSync = (path, ...how) => (read.push(String(path)), readFileSync(path, ...how));
+process.on('exit', () => fs.writeFileSync(${JSON.stringify(list)}, read.join('\\n')));`;
+  writeFileSync(hook, text);
+  const run = spawnSync(process.execPath, ['--require', hook, command, ...args]);
+  assert.is(run.status, 0, String(run.stderr));
+  const code = readFileSync(list, 'utf8')
+    .split('\n')
+    .filter((path) => path.endsWith('.cjs'));
+  const sources = code.flatMap((path) => {
+    return (JSON.parse(readFileSync(`${path}.map`, 'utf8')) as { sources: string[] }).sources;
+  });
+  return sources.flatMap((source) => /src\/models\/(?!metrics|anywhere)(.*)/.exec(source)?.[1] ?? []);
+}
+
+test('small: a command loads the code of its own model alone', () => {
+  const files = modelFilesOf('train', 'lasso', table);
+  assert.ok(files.includes('linear/solvers/working-set/solver.ts'), 'the code of the model is seen');
+  const others =
+    /^(trees\/(forest|boosting)|nets\/program|clusters|neighbours\/model|topics\/lda|auto)/;
+  assert.equal(
+    files.filter((name) => others.test(name)),
+    [],
+  );
+  // All models have some 290.
+  assert.ok(files.length <= 115, `${files.length} files of models`);
+  assert.ok(modelFilesOf('train', '--help').length <= 15, 'help trains nothing');
+});
+
+test('small: the code cache of V8 is kept, and is used for the same source only', () => {
+  const own = mkdtempSync(join(tmpdir(), 'perpetuum-compiled-'));
+  const path = join(own, 'program.cjs');
+  const url = pathToFileURL(path);
+  const program = (value: number) =>
+    `(function (exports, require, file, load) { exports.now = () => ${value}; return exports; })`;
+  const run = (hash: string) => {
+    const { exports, keep } = loadCompiled<{ now(): number }>(url, hash);
+    const value = exports.now();
+    keep();
+    return value;
+  };
+  writeFileSync(path, program(1));
+  assert.is(run('first'), 1);
+  const kept = readdirSync(own).filter((name) => name.includes('first'));
+  assert.is(kept.length, 1, 'a copy is there');
+  assert.is(run('first'), 1, 'and runs');
+  writeFileSync(path, program(2));
+  assert.is(run('second'), 2, 'another text of the same length');
+  // A copy that is damaged, or of another V8, is not used.
+  copyFileSync(path, join(own, kept[0] ?? ''));
+  writeFileSync(path, program(3));
+  assert.is(run('first'), 3);
+  rmSync(own, { recursive: true });
+});
+
+test('small: a part that a build has removed meanwhile is named, with what to do', async () => {
+  const own = mkdtempSync(join(tmpdir(), 'perpetuum-rebuilt-'));
+  const path = join(own, 'program.cjs');
+  const later =
+    "exports.later = () => load('./part.0123.cjs'); exports.parts = {}; return exports;";
+  writeFileSync(path, `(function (exports, require, file, load) { ${later} })`);
+  type Program = { later(): Promise<unknown> };
+  const { exports } = loadCompiled<Program>(pathToFileURL(path), 'hash');
+  const thrown = await exports.later().then(
+    () => assert.unreachable('there is no such part'),
+    (error: Error & { readonly code: string }) => `${error.code} ${error.message}`,
+  );
+  assert.match(String(thrown), /^ERR_CONFIG .*part\.0123\.cjs is gone: .*\nrun the command again$/);
+  rmSync(own, { recursive: true });
+});
+
+test('small: nothing is kept in a folder that a host got for one run', () => {
+  const own = mkdtempSync(join(tmpdir(), 'perpetuum-host-'));
+  const dist = join(own, 'build/dist');
+  mkdirSync(dist, { recursive: true });
+  const path = join(dist, 'program.cjs');
+  writeFileSync(path, '(function (exports) { return exports; })');
+  loadCompiled(pathToFileURL(path), 'hash').keep();
+  assert.equal(readdirSync(dist), ['program.cjs']);
+  rmSync(own, { recursive: true });
+});
+
+test('threads: what V8 compiled of their code is kept when a run is over', () => {
+  // A schedule that is ahead of its workers has a thread of its own.
+  const ahead = ['--updates', 'independent', '--pipeline', '1'];
+  const trained = perpetuum('train', 'lasso', table, ...ahead, '--threads', '2', '--quiet');
+  assert.is(trained.status, 0, trained.stderr);
+  const beside = readdirSync(new URL('.', import.meta.url));
+  for (const role of ['worker', 'scheduler']) {
+    const copy = new RegExp(`^threads\\.cjs\\.\\w+\\.${role}\\.\\d+\\..*\\.${process.arch}$`);
+    assert.ok(
+      beside.some((name) => copy.test(name)),
+      role,
+    );
+  }
+});
+
+test.run();

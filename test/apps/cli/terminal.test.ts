@@ -1,0 +1,159 @@
+// The output of commands at 60, 80 and 120 columns: test/testdata/terminal.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { toFault } from '../../../src/base/errors.ts';
+import { helpText, modelsText } from '../../../src/apps/cli/arguments/help.ts';
+import { commandNames } from '../../../src/apps/cli/arguments/commands.ts';
+import { parse } from '../../../src/apps/cli/arguments/parse.ts';
+import { inspectionText } from '../../../src/apps/cli/inspection.ts';
+import { failureText } from '../../../src/apps/cli/render.ts';
+import { widthMax } from '../../../src/apps/cli/results/aligned.ts';
+import type { Inspection } from '../../../src/data/inspect.ts';
+import { trainable } from '../../helpers/registry.ts';
+import { holdGolden } from '../../helpers/golden.ts';
+
+const table: Inspection = {
+  path: 'customers.csv',
+  format: 'csv',
+  was: [],
+  rows: 4000,
+  delimiter: ',',
+  names: true,
+  facts: [],
+  doubts: [
+    'column "signed_up": dates are read as day, month, year; --no-day-first reads them the other way',
+  ],
+  columns: [
+    {
+      name: 'customer_id',
+      at: 0,
+      missing: 0,
+      kind: 'texts',
+      role: 'out',
+      use: 'left out: few rows share a value (m17); --numeric or --categorical takes it in',
+    },
+    {
+      name: 'signed_up',
+      at: 1,
+      missing: 0,
+      kind: 'dates',
+      role: 'feature',
+      dates: { first: '2021-01-01', last: '2024-10-30' },
+      use: 'days since 1970',
+    },
+    {
+      name: 'city',
+      at: 2,
+      missing: 0,
+      kind: 'categories',
+      role: 'feature',
+      distinct: 6,
+      commonest: ['Paris', 'Madrid', 'Rome', 'Berlin'].map((text) => ({ text, cells: 700 })),
+      use: '6 columns of 0 and 1',
+    },
+    {
+      name: 'monthly_spend_in_euros',
+      at: 3,
+      missing: 232,
+      kind: 'numbers',
+      role: 'feature',
+      range: { least: 0, largest: 223, mean: 49.812 },
+      use: 'a number, missing cells become its mean',
+    },
+    {
+      name: 'churned',
+      at: 4,
+      missing: 0,
+      kind: 'truth values',
+      role: 'label',
+      distinct: 2,
+      commonest: [
+        { text: 'no', cells: 2750 },
+        { text: 'yes', cells: 1250 },
+      ],
+      use: 'the label: what is to be predicted; --label names another',
+    },
+  ],
+};
+
+/** The output of `perpetuum LINE` in a terminal of `columns` columns, or the reason why it refuses the line. */
+function said(line: string, columns: number): string {
+  if (line === 'models') return modelsText(trainable, columns);
+  try {
+    const request = parse(line.split(' '), trainable);
+    if (request.kind === 'help') return helpText(request.topic, columns);
+  } catch (error) {
+    const width = Math.min(columns, widthMax);
+    return failureText(toFault(error), { verbose: false, color: false, width });
+  }
+  const look = { width: Math.min(columns, widthMax), details: line.endsWith('--details') };
+  return inspectionText(table, look);
+}
+
+const shown = [
+  '--help',
+  'models',
+  'inspect customers.csv',
+  'inspect customers.csv --details',
+  'train logistic --help',
+  'train mf --help',
+  'inspect --help',
+  'train logistc customers.csv',
+  'train logistic customers.csv --class-wieght balanced',
+  'train logistic customers.csv --consistency sometimes',
+];
+
+for (const columns of [60, 80, 120]) {
+  test(`terminal: ${columns} columns`, () => {
+    const texts = shown.map((line) => `$ perpetuum ${line}\n${said(line, columns)}`);
+    holdGolden(`terminal/${columns}.txt`, texts.join('\n'));
+  });
+}
+
+const subjects = ['', ...commandNames, ...trainable.map(({ name }) => `train ${name}`)];
+const lines = subjects.flatMap((subject) => {
+  return ['--help', '--help all'].map((asked) => `${subject} ${asked}`.trim());
+});
+
+test('terminal: no line is wider than the terminal, from 60 columns on', () => {
+  for (const line of [...shown, ...lines]) {
+    for (let columns = 60; columns <= 104; columns += 4) {
+      const wide = said(line, columns)
+        .split('\n')
+        .filter((row) => [...row].length > columns);
+      assert.equal(wide, [], `${line} at ${columns}`);
+    }
+  }
+});
+
+test('terminal: help of any width has the same words', () => {
+  for (const line of ['models', ...lines]) {
+    const words = (columns: number) => said(line, columns).replaceAll(/( \\)?\s+/g, ' ');
+    for (const columns of [60, 73, 100]) assert.is(words(columns), words(80), line);
+  }
+});
+
+test('terminal: help leads to every option', () => {
+  for (const name of commandNames) assert.match(said('--help', 80), name);
+  for (const { name, purpose, everyday = [], options } of trainable) {
+    assert.ok(purpose, `${name}: what is it for?`);
+    assert.match(said('models', 80), `  ${name} `);
+    const known = ['passes', ...options.map((option) => option.name)];
+    assert.equal(
+      everyday.filter((option) => !known.includes(option)),
+      [],
+      name,
+    );
+    const all = said(`train ${name} --help all`, 80);
+    for (const option of options) assert.match(all, `--${option.name}`);
+  }
+});
+
+test('terminal: research options stand in --help all alone', () => {
+  for (const { name } of trainable) {
+    const text = said(`train ${name} --help`, 80);
+    assert.not.match(text, /independent:|--consistency|--schedule|clocks|chosen from the data/);
+  }
+});
+
+test.run();

@@ -1,0 +1,147 @@
+// perpetuum/tab: the library without anything of Node. Its models are those of Node, to the bit.
+import { createHash } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { openAny } from '../../../src/models/anywhere/all-models.ts';
+import * as library from '../../../src/index.ts';
+import { createSha256 } from '../../../src/apps/tab/sha256.ts';
+import type * as tab from '../../../src/apps/tab/index.ts';
+import { findBrowser, withBrowser } from '../../helpers/browser.ts';
+import { packageFolder } from '../../helpers/command.ts';
+import { all } from '../../helpers/long.ts';
+import { openWebContext } from '../../helpers/web-context.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'perpetuum-tab-'));
+test.after(() => {
+  rmSync(folder, { recursive: true });
+  close();
+});
+
+/** Bytes of the file, compressed: a page loads it before its first model. */
+const sizeMax = 560_000;
+const text = readFileSync(join(packageFolder, 'build/dist/tab.js'), 'utf8');
+
+test(`tab.js has at most ${sizeMax} bytes, compressed`, () => {
+  const bytes = gzipSync(text, { level: 9 }).length;
+  assert.ok(bytes <= sizeMax, `${bytes} bytes`);
+});
+
+const [, names = ''] = /export\{([^}]*)\};?\s*$/.exec(text) ?? [];
+const exported = names.replaceAll(/([\w$]+) as ([\w$]+)/g, '$2:$1');
+const script = text.replace(/export\{[^}]*\};?\s*$/, `globalThis.tab={${exported}};`);
+/** `tab` is the library there. */
+const { ask, close } = openWebContext(script);
+
+const rows = Array.from({ length: 400 }, (_, i) => {
+  const [age, city] = [18 + ((i * 37) % 61), ['Oslo', 'Paris', 'Rome'][(i * 7) % 3]!];
+  const income = i % 17 === 0 ? null : 20_000 + ((i * 7919) % 60_000);
+  const joined = `20${10 + (i % 14)}-03-0${1 + (i % 9)}`;
+  const left = age + (city === 'Rome' ? 20 : 0) + ((i * 31) % 23) > 62;
+  return { age, city, income, joined, left: left ? 'yes' : 'no' };
+});
+
+type Name = 'Boosting' | 'Logistic' | 'RandomForest';
+for (const name of ['Logistic', 'RandomForest', 'Boosting'] satisfies Name[]) {
+  test(`tab: ${name} is the model of Node, and Node opens its files`, async () => {
+    const options = { consistency: 'bsp' } as const;
+    const asked = `new tab.${name}(${JSON.stringify(options)}).fit(${JSON.stringify(rows)}, 'left')`;
+    const files = await ask<tab.ModelFiles>(`tab.filesOf(await ${asked})`);
+    const own = await new library[name](options).fit(rows, 'left');
+    const [here, there] = [join(folder, `${name}-node`), join(folder, `${name}-tab`)];
+    await own.save(here);
+    await own.save(there);
+    for (const [file, content] of Object.entries(files)) writeFileSync(join(there, file), content);
+    const weights = readFileSync(join(here, 'weights.safetensors'));
+    assert.ok(weights.equals(readFileSync(join(there, 'weights.safetensors'))), 'other weights');
+    const opened = await library.load(there);
+    const some = rows.slice(0, 50);
+    assert.equal(await opened.predict(some), await own.predict(some));
+    const anywhere = openAny(JSON.parse(files['model.json']) as object, weights);
+    assert.is(anywhere.predict(rows[0]!), own.predictOne(rows[0]!));
+  });
+}
+
+/** The code of a refused call. */
+const refused = (call: string) =>
+  ask<string>(`${call}.then(() => 'nothing', ({ code, message }) => code + ': ' + message)`);
+
+test('tab: tables that are too large, files, and what is no model are refused', async () => {
+  const many = "Array.from({ length: 50_001 }, () => ({ a: 1, b: 'x' }))";
+  const large = await refused(`new tab.Boosting().fit(${many}, 'b')`);
+  assert.match(large, /^ERR_LIMIT: a browser trains on up to 50000 rows, got 50001;/);
+  const few = JSON.stringify(rows.slice(0, 50));
+  const saved = await refused(`new tab.Logistic().fit(${few}, 'left').then((m) => m.save('x'))`);
+  assert.match(saved, /^ERR_CONFIG: perpetuum\/tab has no files .* filesOf has the files/);
+  assert.match(await refused('tab.filesOf({})'), /^ERR_CONFIG: filesOf takes a model/);
+});
+
+test('tab: after a failed fit the next one is as good as the first', async () => {
+  const few = JSON.stringify(rows.slice(0, 100));
+  const files = `await tab.filesOf(await new tab.Logistic().fit(${few}, 'left'))`;
+  const hash = `JSON.parse((${files})['model.json']).modelHash`;
+  const first = await ask<string>(hash);
+  const stop = 'signal: AbortSignal.abort()';
+  assert.match(await refused(`new tab.Boosting({ ${stop} }).fit(${few}, 'left')`), /^ERR_ABORTED/);
+  const wrong = `new tab.Logistic({ onProgress() { throw new Error('mine') } }).fit(${few}, 'left')`;
+  assert.match(await refused(wrong), /mine$/);
+  assert.is(await ask(hash), first);
+});
+
+test('tab: every class that fits models is there', () => {
+  const models = Object.entries(library).filter(
+    ([name, value]) => /^[A-Z]/.test(name) && name !== 'MlrModel' && typeof value === 'function',
+  );
+  const missing = models.filter(([name]) => !exported.includes(`${name}:`)).map(([name]) => name);
+  assert.equal(missing, []);
+});
+
+const browser = all ? findBrowser() : undefined;
+if (browser !== undefined) {
+  test('tab: a browser trains the models of Node', () =>
+    withBrowser(browser, async ({ open: show, ask: evaluate }) => {
+      const server = createServer(({ url }, answer) => {
+        const type = url === '/tab.js' ? 'text/javascript' : 'text/html';
+        answer
+          .writeHead(200, { 'content-type': type })
+          .end(url === '/tab.js' ? text : '<title>tab');
+      });
+      await new Promise<void>((ready) => server.listen(0, '127.0.0.1', ready));
+      try {
+        const { port } = server.address() as AddressInfo;
+        await show(`http://127.0.0.1:${port}/`, { width: 800, height: 600 });
+        for (const name of ['Logistic', 'RandomForest', 'Boosting', 'Dnn'] as const) {
+          const options = { consistency: 'bsp' } as const;
+          const card = await evaluate<string>(`(async () => {
+            const tab = await import('./tab.js');
+            const model = new tab.${name}(${JSON.stringify(options)});
+            const files = await tab.filesOf(await model.fit(${JSON.stringify(rows)}, 'left'));
+            return files['model.json'];
+          })()`);
+          const own = join(folder, `${name}-own`);
+          await (await new library[name](options).fit(rows, 'left')).save(own);
+          const { modelHash } = JSON.parse(card) as { modelHash: string };
+          assert.match(readFileSync(join(own, 'model.json'), 'utf8'), modelHash, name);
+        }
+      } finally {
+        server.close();
+      }
+    }));
+}
+
+test('tab: SHA-256 of pieces is that of Node', () => {
+  for (let length = 0; length < 200; length += 7) {
+    const bytes = Uint8Array.from({ length }, (_, i) => i * 31);
+    const { add, end } = createSha256();
+    add(bytes.subarray(0, length / 3));
+    add(bytes.subarray(length / 3));
+    assert.is(end(), createHash('sha256').update(bytes).digest('hex'));
+  }
+});
+
+test.run();

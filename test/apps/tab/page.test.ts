@@ -1,0 +1,261 @@
+// The page "drop your table, get a model": its worker without a browser, its zip file, and all of it in Chromium, where
+// there is one.
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { archiveOf } from '../../../src/models/anywhere/page/archive.ts';
+import { load, train } from '../../../src/index.ts';
+import { modelPage } from '../../../src/jobs/model-page.ts';
+import type { ModelCard } from '../../../src/models/store/card.ts';
+import type { Answer, PageData, Task } from '../../../src/apps/tab/page/messages.ts';
+import { zipOf } from '../../../src/apps/tab/page/zip.ts';
+import { workbookOf } from '../../helpers/archives.ts';
+import { findBrowser, withBrowser } from '../../helpers/browser.ts';
+import { packageFolder } from '../../helpers/command.ts';
+import { prngOf } from '../../helpers/lab.ts';
+import { all, longTest } from '../../helpers/long.ts';
+import { openWebContext } from '../../helpers/web-context.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'perpetuum-table-page-'));
+const path = join(packageFolder, 'build/page/index.html');
+const page = readFileSync(path, 'utf8');
+const [, island = ''] =
+  /<script type="application\/json" id="data">(.*)<\/script>/.exec(page) ?? [];
+const { worker, sample } = JSON.parse(island) as PageData;
+
+type Listener = (event: { readonly data: Task }) => void;
+let listener: Listener = () => undefined;
+let hear: (answer: Answer) => void = () => undefined;
+const context = openWebContext(worker, {
+  addEventListener: (_: 'message', own: Listener) => (listener = own),
+  postMessage: (answer: Answer) => hear(answer),
+});
+test.after(() => {
+  context.close();
+  rmSync(folder, { recursive: true });
+});
+
+/** Gives the worker a task; returns its last answer, with those before it. */
+function learn(name: string, table: string | Uint8Array, without: readonly string[] = []) {
+  const bytes = typeof table === 'string' ? new TextEncoder().encode(table) : table;
+  const before: Answer[] = [];
+  return new Promise<{ last: Answer; before: readonly Answer[] }>((resolve) => {
+    hear = (answer) => {
+      if (answer.kind === 'done' || answer.kind === 'failed') resolve({ last: answer, before });
+      else before.push(answer);
+    };
+    listener({ data: { name, bytes, label: undefined, without, predicts: 'auto' } });
+  });
+}
+
+const few = `${sample.split('\n').slice(0, 161).join('\n')}\n`;
+
+test('table page: it may load and send nothing, and names its only script by its hash', () => {
+  const [, policy = ''] = /Content-Security-Policy" content="([^"]*)"/.exec(page) ?? [];
+  assert.match(policy, /^default-src 'none'; .*connect-src 'none'; base-uri 'none'$/);
+  assert.match(policy, /script-src 'sha256-[^']+' 'wasm-unsafe-eval'; worker-src blob:;/);
+});
+
+test('table page: the worker finds the model of `perpetuum train auto`, and describes it', async () => {
+  const { last, before } = await learn('customers.csv', few);
+  assert.ok(last.kind === 'done', JSON.stringify(last));
+  const { found, guess, about, decides, files } = last.outcome;
+  assert.match(found, /^Right for [\d.]+\s% \(±\s[\d.]+\s%\) of \d+ rows held back$/);
+  assert.match(guess, /^always saying "no": [\d.]+\s%$/);
+  assert.is(about, 'What decides churned = yes');
+  assert.match(decides, '<h3>last_login_days</h3>');
+  const [table] = before;
+  assert.ok(table?.kind === 'table' && table.table.rows === 160);
+  const data = join(folder, 'customers.csv');
+  writeFileSync(data, few);
+  const own = await train({ model: 'auto', data, consistency: 'bsp' });
+  const card = JSON.parse(files['model.json']) as ModelCard;
+  const { text: handed, hasRows } = last.outcome.page!;
+  assert.is(handed, modelPage(card, files['weights.safetensors']));
+  assert.is(hasRows, card.model === 'neighbours');
+  assert.equal([card.model, card.modelHash], [own.chosen?.model, own.modelHash]);
+});
+
+longTest('table page: it doubts a model as the terminal does, without options', async () => {
+  const prng = prngOf(5);
+  let stock = 500;
+  const days = Array.from({ length: 300 }, (_, i) => {
+    stock += prng.below(41) - 20;
+    return `${new Date(Date.UTC(2021, 0, 1 + i)).toISOString().slice(0, 10)},${stock}.5`;
+  });
+  const later = await learn('stock.csv', `date,stock\n${days.join('\n')}\n`);
+  assert.ok(later.last.kind === 'done', JSON.stringify(later.last));
+  const { doubts, isGuess } = later.last.outcome;
+  assert.match(
+    doubts.join(),
+    /^Later rows, by "date", are harder to predict\. Off by .* count on this\.$/,
+  );
+  assert.is(isGuess, false);
+  const coins = Array.from({ length: 300 }, () => `${prng.below(99)},${'ab'[prng.below(2)]}`);
+  const chance = await learn('coins.csv', `age,side\n${coins.join('\n')}\n`);
+  assert.ok(chance.last.kind === 'done', JSON.stringify(chance.last));
+  assert.match(chance.last.outcome.doubts.join(), 'no better than the plain guess');
+  assert.is(chance.last.outcome.isGuess, true);
+});
+
+longTest('table page: a column that tells the answer can be left out', async () => {
+  const prng = prngOf(7);
+  const rows = Array.from({ length: 200 }, () => {
+    const left = prng.below(3) === 0;
+    return `${prng.below(40) + (left ? 20 : 0)},${left ? 0 : 5 + prng.below(90)},${left ? 'yes' : 'no'}`;
+  });
+  const text = `days,sales_after,left\n${rows.join('\n')}\n`;
+  const doubtsWithout = async (without: readonly string[]) => {
+    const { last } = await learn('customers.csv', text, without);
+    assert.ok(last.kind === 'done', JSON.stringify(last));
+    return last.outcome.doubts.join();
+  };
+  assert.match(await doubtsWithout([]), /almost perfect.*clear its box/);
+  assert.is(await doubtsWithout(['1']), '');
+});
+
+test('table page: what cannot be learnt from is told in the words of the command', async () => {
+  const cases: readonly (readonly [string | Uint8Array, RegExp])[] = [
+    ['a,b\n1,"x\n', /^bad:2:3: a quoted field begins here and is not closed/],
+    ['a,b\n', /^bad:1:1: the file has no rows/],
+    ['a,b\n'.repeat(50_002), /^a browser trains on up to 50000 rows, got 5000\d;/],
+    [Uint8Array.of(0x50, 0x4b, 3, 4), /the file ends too early/],
+    [
+      new TextEncoder().encode('PAR1\x15\x04'),
+      /^bad is a file of parquet, .* save its table as CSV/,
+    ],
+    [Uint8Array.from({ length: 99 }, (_, i) => i), /^bad/],
+  ];
+  for (const [table, words] of cases) {
+    const { last } = await learn('bad', table);
+    assert.ok(last.kind === 'failed', JSON.stringify(last).slice(0, 200));
+    assert.match(last.message, words);
+  }
+});
+
+const cell = (text: string) =>
+  Number.isNaN(Number(text))
+    ? `<c t="inlineStr"><is><t>${text}</t></is></c>`
+    : `<c><v>${text}</v></c>`;
+const lines = [
+  'size;place',
+  ...Array.from({ length: 12 }, (_, i) => `${40 + 7 * i};${'ab'[i % 2]}`),
+];
+const sheet = lines.map((line) => `<row>${line.split(';').map(cell).join('')}</row>`).join('');
+const tables: Readonly<Record<string, string | Uint8Array>> = {
+  'a workbook': workbookOf({ Sheet: sheet }),
+  'UTF-16': new Uint8Array(Buffer.from(`\ufeff${lines.join('\r\n')}`, 'utf16le')),
+  JSON: JSON.stringify(
+    lines.slice(1).map((line) => ({ size: +line.split(';')[0]!, place: line.split(';')[1] })),
+  ),
+  'a text with line breaks in quotes': lines.join('\n').replace(';a', ';"a\n"'),
+};
+for (const [name, table] of Object.entries(tables)) {
+  test(`table page: it reads ${name}`, async () => {
+    const { before } = await learn(name, table);
+    const [first] = before;
+    assert.ok(first?.kind === 'table');
+    const { rows, columns = [] } = first.table;
+    const found = Array.from(columns, (column) => [column.name, column.kind]);
+    assert.equal(
+      [rows, found],
+      [
+        12,
+        [
+          ['size', 'numbers'],
+          ['place', 'categories'],
+        ],
+      ],
+    );
+  });
+}
+
+test('table page: a zip file has the files of the model', async () => {
+  const files = { 'ä/model.json': '{}', 'ä/weights.safetensors': Uint8Array.of(1, 2, 3) };
+  const archive = archiveOf(zipOf(files));
+  assert.equal(archive.names, Object.keys(files));
+  const pieces: Uint8Array[] = [];
+  for await (const piece of archive.read('ä/weights.safetensors')) pieces.push(piece);
+  assert.equal(pieces.map((piece) => [...piece]).flat(), [1, 2, 3]);
+});
+
+const browser = all ? findBrowser() : undefined;
+if (browser !== undefined) {
+  const done =
+    "document.querySelector('.quality') && document.getElementById('said').textContent === ''";
+
+  test('table page: a browser learns from the sample, and saves the model that Node trains', () =>
+    withBrowser(browser, async ({ open, ask, until, press, barriers, requests, complaints }) => {
+      await open(pathToFileURL(path).href, { width: 390, height: 800 });
+      // By keyboard alone: the field for a file comes first.
+      for (const key of ['Tab', 'Tab', 'Enter']) await press(key);
+      await until(done);
+      const text = await ask<string>('document.body.innerText');
+      assert.match(text, /Right for 80\.8\s% \(±\s4\.1\s%\) of 400 rows held back/);
+      assert.match(text, /always saying "no": 74\.5\s%/);
+      assert.equal(await barriers(), []);
+      const zip = await ask<number[]>(`(async () => {
+        let saved;
+        const own = URL.createObjectURL;
+        URL.createObjectURL = (blob) => own.call(URL, (saved = blob));
+        for (const button of document.querySelectorAll('button'))
+          if (button.textContent === 'Download the model') button.click();
+        return [...new Uint8Array(await saved.arrayBuffer())];
+      })()`);
+      const archive = archiveOf(Uint8Array.from(zip));
+      for (const name of archive.names) {
+        mkdirSync(dirname(join(folder, name)), { recursive: true });
+        const pieces: Uint8Array[] = [];
+        for await (const piece of archive.read(name)) pieces.push(piece);
+        writeFileSync(join(folder, name), Buffer.concat(pieces));
+      }
+      const data = join(folder, 'customers.csv');
+      writeFileSync(data, sample);
+      const own = await train({
+        model: 'auto',
+        data,
+        out: join(folder, 'own'),
+        consistency: 'bsp',
+      });
+      const card = readFileSync(join(folder, 'churned/model.json'), 'utf8');
+      assert.match(card, own.modelHash);
+      const customer = { plan: 'free', months: 2, tickets: 3, last_login_days: 40 };
+      assert.is((await load(join(folder, 'churned'))).predictOne(customer), 'yes');
+      // The page and its worker.
+      assert.equal([complaints, requests.length], [[], 2]);
+    }));
+
+  test('table page: a wrong table, another column, and numbers in place of classes', () =>
+    withBrowser(browser, async ({ open, ask, until, barriers, complaints }) => {
+      await open(pathToFileURL(path).href, { width: 1200, height: 800, dark: true });
+      const paste = (text: string) =>
+        ask(`(() => {
+          const clipboardData = new DataTransfer();
+          clipboardData.setData('text', ${JSON.stringify(text)});
+          document.dispatchEvent(new ClipboardEvent('paste', { clipboardData }));
+        })()`);
+      const text = () => ask<string>('document.body.innerText');
+      await paste('a,b\n1,"x\n');
+      await until("document.querySelector('#said.wrong')");
+      const stars = Array.from({ length: 100 }, (_, i) => `${i % 5},${1 + (i % 5)},${i % 7}`);
+      await paste(`service,stars,day\n${stars.join('\n')}\n`);
+      await until(done);
+      assert.match(await text(), 'What decides day');
+      await ask(`(() => {
+        const select = document.getElementById('label');
+        select.value = '1';
+        select.dispatchEvent(new Event('change'));
+      })()`);
+      await until(done);
+      assert.match(await text(), /Right for [\d.]+\s%/);
+      await ask("document.querySelector('.choice button').click()");
+      await until(done);
+      assert.match(await text(), /Off by [\d.e-]+ \(±\s[\d.e-]+\) on average/);
+      assert.equal([await barriers(), complaints], [[], []]);
+    }));
+}
+
+test.run();

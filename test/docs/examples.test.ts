@@ -1,0 +1,72 @@
+// Every numbered example, run like a reader would run it: it prints the output that its header shows.
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { parse } from '../../src/apps/cli/arguments/parse.ts';
+import { models } from '../helpers/registry.ts';
+import { noFaults } from '../../src/engine/simulator/faults.ts';
+import { trainSimulated } from '../helpers/simulate.ts';
+import { example } from '../helpers/manual-files.ts';
+import { built, packageFolder, perpetuum, startScript, withFolder } from '../helpers/command.ts';
+import { longTest, some } from '../helpers/long.ts';
+
+const folder = join(packageFolder, 'examples');
+const examples = readdirSync(folder).filter((name) => /^\d.*(?<!\.kernel)\.ts$/.test(name));
+
+test('there are examples, numbered from 01', () => {
+  assert.ok(examples.length >= 4, examples.join(' '));
+  examples.forEach((name, i) => assert.is(Number(name.slice(0, 2)), i + 1, name));
+});
+
+for (const name of examples) {
+  const source = readFileSync(join(folder, name), 'utf8');
+  const header = source.slice(0, source.search(/^[^/]/m));
+  const line = /^\/\/ Prints "(.*)"\.$/m.exec(header)?.[1];
+  const command = /^\/\/ +perpetuum (train .*)$/m.exec(header)?.[1];
+
+  test(`examples/${name}: imports nothing but the library and Node, and says what it prints`, () => {
+    const imports = [...source.matchAll(/from '([^']+)'/g)].map(([, from]) => from);
+    const packages = imports.filter((from) => from?.startsWith('node:') !== true);
+    assert.equal([...new Set(packages)], ['../src/index.ts']);
+    assert.ok(line !== undefined || command !== undefined, header);
+  });
+
+  if (line !== undefined) {
+    test(`examples/${name}: prints "${line}"`, async () => {
+      const { code, out, err } = await startScript(built(name.replace('.ts', '.js')), []).ended;
+      assert.equal([code, out, err], [0, `${line}\n`, '']);
+    });
+  } else if (command !== undefined) {
+    // The dynamic schedule and word vectors take their time on all of the data.
+    (/^0[59]/.test(name) ? longTest : test)(`perpetuum ${command}: works`, async () => {
+      const { code, out, err } = await perpetuum(command.split(' '));
+      assert.is(code, 0, err);
+      const said = Number(/objective of (?:about )?([\d.]+\d)/.exec(header)?.[1]);
+      const got = Number(/^ +objective +([\d.]+)$/m.exec(out)?.[1]);
+      assert.ok(Math.abs(got / said - 1) <= 0.05, `header ${said}, printed ${got}`);
+    });
+    (name.startsWith('07') ? longTest : test)(
+      `examples/${name}: the same bits on 1, 2 and 3 hosts`,
+      () =>
+        withFolder(async (place) => {
+          const [, program = '', file = ''] = command.split(' ');
+          const data = join(place, 'data.txt');
+          const text = file.endsWith('.gz') ? example(basename(file)) : readFileSync(file, 'utf8');
+          writeFileSync(data, text);
+          const words = ['train', program, data, '--consistency', 'bsp'];
+          const request = parse(words, models);
+          assert.ok(request.kind === 'job' && request.job.command === 'train');
+          const found = [];
+          const casts = some([[2], [1, 1], [1, 1, 1]], 2);
+          for (const threads of casts) {
+            const { done } = await trainSimulated(request.job, threads, noFaults);
+            found.push([done.modelHash, done.objective]);
+          }
+          assert.equal(found, Array(casts.length).fill(found[0]));
+        }),
+    );
+  }
+}
+
+test.run();

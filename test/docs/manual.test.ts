@@ -1,0 +1,229 @@
+// The README and the pages in docs/ are correct: their commands and programs run on small files of the names that
+// they use, their options exist, and their links lead somewhere.
+import { spawn } from 'node:child_process';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { isProgramPath } from '../../src/base/program-path.ts';
+import { commandNames, optionsOf } from '../../src/apps/cli/arguments/commands.ts';
+import { commonOptions } from '../../src/apps/cli/arguments/option.ts';
+import { parse } from '../../src/apps/cli/arguments/parse.ts';
+import { resultText } from '../../src/apps/cli/result.ts';
+import { isAddress } from '../../src/base/files/address.ts';
+import type { JobDone, JobEvent } from '../../src/jobs/job.ts';
+import { runJob } from '../../src/jobs/run-job.ts';
+import { modelsFor } from '../../src/apps/cli/program-options.ts';
+import { trainable as models } from '../helpers/registry.ts';
+import { createInlineHost } from '../../src/jobs/inline-host.ts';
+import { packageFolder } from '../helpers/command.ts';
+import {
+  anchorsOf,
+  commandsOf,
+  isManual,
+  linksOf,
+  outputsOf,
+  programsOf,
+  readPages,
+} from '../helpers/manual.ts';
+import type { Command, Page } from '../helpers/manual.ts';
+import { folderOf, programOf, ratings } from '../helpers/manual-files.ts';
+import { all } from '../helpers/long.ts';
+import { trainShared } from '../helpers/models.ts';
+import { isThere } from '../helpers/source-tree.ts';
+
+const pages = readPages();
+const folder = mkdtempSync(join(tmpdir(), 'perpetuum-docs-'));
+test.after(() => {
+  // Windows removes no folder that a process is in.
+  process.chdir(packageFolder);
+  rmSync(folder, { recursive: true, force: true });
+});
+
+/** Commands that start processes of their own, and those that read their results. */
+const ofProcesses = /^(launch|profile|simulate|new|view|diff|rerun|replay)$/;
+const starts = ({ words: [command = '', ...rest], piped }: Command) =>
+  piped || ofProcesses.test(command) || rest.some((word) => /^--(log|dashboard)$/.test(word));
+
+/**
+ * Nothing calls another machine: of several hosts only those of `launch --local` run. `npm test` has no
+ * time for many processes.
+ */
+function runsHere(command: Command): boolean {
+  const { line, words, piped } = command;
+  if (!all && starts(command)) return false;
+  if (words.some(isAddress)) return false;
+  if (words[0] === 'launch') return words.includes('--local');
+  return (piped || line.startsWith('perpetuum ')) && !words.includes('--master');
+}
+
+/** Places that a reader has and the test has not, and trainings that are cut short. */
+function wordsHere({ words }: Command, page: Page): string[] {
+  const takesLong =
+    !isManual(page) && words[0] === 'train' && /^((med)?lda|dnn)$/.test(words[1] ?? '');
+  const short = takesLong && !words.includes('--passes') ? ['--passes', '2'] : [];
+  return [...words.map((word) => (word === '/big/disk' ? folder : word)), ...short];
+}
+
+type Ended = { readonly code: number | null; readonly out: string; readonly err: string };
+
+function run(args: readonly string[], cwd: string, input = ''): Promise<Ended> {
+  return new Promise((resolve) => {
+    const child = spawn(process.execPath, args, { cwd, timeout: 200_000 });
+    let [out, err] = ['', ''];
+    child.stdout.on('data', (text: Buffer) => (out += text.toString()));
+    child.stderr.on('data', (text: Buffer) => (err += text.toString()));
+    child.on('close', (code) => resolve({ code, out, err }));
+    child.stdin.on('error', () => undefined).end(input);
+  });
+}
+
+const perpetuum = join(packageFolder, 'build/perpetuum.mjs');
+/** By page, and then by the line of a command; a page's programs are one. */
+const ended = new Map<string, Map<string, Ended>>();
+
+const misunderstood: string[] = [];
+
+/** The job of a command, on the programs that lie in the folder. */
+const requestOf = async (words: readonly string[]) => parse(words, await modelsFor(words, models));
+
+/** Carries out a command's host process in this one; a command with several hosts is run as it is. */
+async function carryOut(command: Command, own: string, page: Page): Promise<Ended> {
+  const words = wordsHere(command, page);
+  const out: string[] = [];
+  const onEvent = (event: JobEvent) => event.kind === 'output' && out.push(event.text);
+  try {
+    const request = await requestOf(words);
+    // Listeners of a run are not part of its host process.
+    if (command.piped || request.kind !== 'job' || request.watch !== undefined) {
+      return await run([perpetuum, ...words], own, ratings);
+    }
+    const { job } = request;
+    const hooks = { onEvent, signal: new AbortController().signal };
+    const isStale = 'consistency' in job && job.consistency !== 'bsp';
+    const done: JobDone =
+      job.command === 'train' && (isStale || isProgramPath(job.model))
+        ? { command: 'train', result: await trainShared(job, hooks) }
+        : await runJob(job, { ...hooks, makeHost: createInlineHost });
+    return {
+      code: 0,
+      out: out.join('') + resultText(done, job, { width: 80, details: request.view.details }),
+      err: '',
+    };
+  } catch (thrown) {
+    return { code: 1, out: '', err: String(thrown) };
+  }
+}
+
+function runProgram(own: string, code: string): Promise<Ended> {
+  writeFileSync(join(own, 'program.mjs'), code);
+  return run(['program.mjs'], own);
+}
+
+/** The programs of a page, and its commands in their order. */
+async function follow(page: Page): Promise<void> {
+  const own = folderOf(folder, page, 'commands');
+  process.chdir(own);
+  const results = new Map<string, Ended>();
+  ended.set(page.path, results);
+  const { named, others } = programsOf(page);
+  for (const { path, code } of named) writeFileSync(join(own, path), code);
+  const { inBlocks, inText } = commandsOf(page);
+  for (const { line, words } of [...inBlocks, ...inText]) {
+    const wrong = await requestOf(words).then(() => undefined, String);
+    if (wrong !== undefined) misunderstood.push(`${page.path}: ${line}: ${wrong}`);
+  }
+  for (const command of inBlocks.filter(runsHere)) {
+    results.set(command.line, await carryOut(command, own, page));
+  }
+  // Programs load what the commands have trained.
+  if (others.length > 0) results.set('program', await runProgram(own, programOf(others)));
+}
+
+test.before(async () => {
+  for (const page of pages) await follow(page);
+});
+test('docs: there are pages with commands', () => {
+  const runs = [...ended.values()].reduce((sum, results) => sum + results.size, 0);
+  assert.ok(runs >= 20, `${runs} commands and programs`);
+});
+
+/** Times differ from machine to machine; most pages train on the beginning of their data. */
+function comparable(text: string, page: Page): string {
+  const numbers = isManual(page) ? /\d[\d.,]*(?= s\b)/g : /\d[\d.,]*/g;
+  return text.replaceAll(numbers, '#').replaceAll(/ +/g, ' ');
+}
+
+test('docs: commands are understood', () => assert.equal(misunderstood, []));
+
+for (const page of pages) {
+  const { inBlocks } = commandsOf(page);
+
+  for (const { line, prints } of inBlocks.filter(runsHere)) {
+    test(`${page.path}: ${line}`, () => {
+      const { code, out, err } = ended.get(page.path)!.get(line)!;
+      assert.is(code, 0, err);
+      if (prints === '') return;
+      const [shown, more] = prints.split(/^ *…$/m);
+      const [wanted = '', got = ''] = [shown, out.trimEnd()].map((text = '') => {
+        return comparable(text, page);
+      });
+      assert.is(more === undefined ? got : got.slice(0, wanted.length), wanted);
+    });
+  }
+
+  if (isManual(page) && outputsOf(page).length > 0) {
+    test(`${page.path}: its commands print what it shows`, () => {
+      const outputs = [...ended.get(page.path)!.values()].map(({ out }) => out);
+      const own = join(folder, page.path.replaceAll('/', '-'), 'commands');
+      const tables = readdirSync(own).filter((name) => /^predictions/.test(name));
+      const files = tables.map((name) => readFileSync(join(own, name), 'utf8'));
+      const printed = comparable([...outputs, ...files].join(''), page);
+      const others = outputsOf(page).filter((text) => !printed.includes(comparable(text, page)));
+      assert.equal(others, []);
+    });
+  }
+
+  if (programsOf(page).others.length === 0) continue;
+  test(`${page.path}: its programs run`, () => {
+    const { code, err } = ended.get(page.path)!.get('program')!;
+    assert.is(code, 0, err);
+  });
+}
+
+test('docs: links lead to existing files and headings', () => {
+  const wrong = pages.flatMap((page) =>
+    linksOf(page).flatMap((link) => {
+      const [path = '', anchor] = link.split('#');
+      const target = pages.find((one) => one.path === path);
+      const found =
+        anchor === undefined || target === undefined || anchorsOf(target).includes(anchor);
+      return isThere(path) && found ? [] : [`${page.path}: ${link}`];
+    }),
+  );
+  assert.equal(wrong, []);
+});
+
+/** Options of other programs that pages speak of. */
+const foreign =
+  /--(shared-memory|global-base|mpi|bind-to|nnodes|no-python|cpus-per-task|signal|nodes|ntasks|time|requeue|open-mode|host|max-old-space-size|allow-git|external|logdir)\b/;
+
+test('docs: options that pages name exist', () => {
+  const own = [
+    ...commonOptions,
+    ...commandNames.flatMap(optionsOf),
+    ...models.flatMap((m) => m.options),
+  ];
+  const known = new Set(own.flatMap(({ name }) => [`--${name}`, `--no-${name}`]));
+  const wrong = pages.flatMap(({ path, text }) => {
+    const prose = text.replaceAll(/^```[^]*?^```$/gm, '');
+    const named = [...prose.matchAll(/(?<![\w-])--[a-z][\w-]*/g)].map(([name]) => name);
+    return named
+      .filter((name) => !known.has(name) && !foreign.test(name))
+      .map((name) => `${path}: ${name}`);
+  });
+  assert.equal(wrong, []);
+});
+
+test.run();

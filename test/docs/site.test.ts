@@ -1,0 +1,61 @@
+// The manual as a static folder: every link of it leads somewhere, old addresses too, without a server.
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { packageFolder } from '../helpers/command.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'perpetuum-site-'));
+test.after(() => rmSync(folder, { recursive: true, force: true }));
+
+/** Texts of the pages, by their paths. */
+const pages = new Map<string, string>();
+
+test.before(() => {
+  const eleventy = join(packageFolder, 'test/node_modules/@11ty/eleventy/cmd.cjs');
+  const words = ['--config=docs/site/eleventy.config.js', '--quiet', `--output=${folder}`];
+  const { status, stderr } = spawnSync(process.execPath, [eleventy, ...words], {
+    cwd: packageFolder,
+    encoding: 'utf8',
+  });
+  assert.is(status, 0, stderr);
+  for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
+    if (name.endsWith('.html'))
+      pages.set(join(folder, name), readFileSync(join(folder, name), 'utf8'));
+  }
+});
+
+test('site: links lead to existing pages and headings', () => {
+  const wrong: string[] = [];
+  for (const [path, whole] of pages) {
+    const html = whole.replaceAll(/(<script[^>]*>)[^]*?(?=<\/script>)/g, '$1');
+    for (const [, target = ''] of html.matchAll(
+      /(?:href|src|srcset|url)="?(?!https?:|mailto:|data:)([^"]+)"/g,
+    )) {
+      const [file = '', anchor] = decodeURIComponent(target).split('#');
+      const to = file === '' ? path : join(dirname(path), file);
+      const hasAnchor = anchor === undefined || (pages.get(to) ?? '').includes(`id="${anchor}"`);
+      if (!existsSync(to) || !hasAnchor) wrong.push(`${path.slice(folder.length)}: ${target}`);
+    }
+  }
+  assert.equal(wrong, []);
+});
+
+test('site: pages for look-up are found where they were before', () => {
+  const moved = pages.get(join(folder, 'docs/linear.html')) ?? '';
+  assert.match(moved, 'url=reference/linear.html');
+});
+
+test('site: the search knows each part of a page', () => {
+  const data = readFileSync(join(folder, 'docs/site/search-data.js'), 'utf8');
+  const parts = JSON.parse(data.slice(data.indexOf('['), data.lastIndexOf(']') + 1)) as {
+    readonly id: string;
+    readonly text: string;
+  }[];
+  const about = parts.find(({ id }) => id === 'docs/is-it-good.html#worse-on-new-rows');
+  assert.match(about?.text ?? '', 'overfitting');
+});
+
+test.run();

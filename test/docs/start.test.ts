@@ -1,0 +1,89 @@
+// The first page of the manual, as its reader follows it: the package is installed in an empty folder, from an archive
+// and, in the long suite, from a git URL.
+import { spawnSync } from 'node:child_process';
+import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { packageFolder, withFolder } from '../helpers/command.ts';
+import { longTest } from '../helpers/long.ts';
+import { commandsOf, programsOf, readPages } from '../helpers/manual.ts';
+
+const page = readPages().find(({ path }) => path === 'docs/start.md')!;
+const [, block = ''] = /^```sh\n([^]*?)\n```$/m.exec(page.text) ?? [];
+const [pack = '', install = '', copy] = block.split('\n');
+const [, fromGit = ''] = /`(npm install .*)git\+https:\/\/…`/.exec(page.text) ?? [];
+
+/** Runs a command to its end, and returns what it prints. */
+type Run = (program: string, ...words: readonly string[]) => string;
+
+function runIn(cwd: string, settings: Readonly<Record<string, string>>): Run {
+  const env = { ...process.env, ...settings, npm_config_update_notifier: 'false' };
+  return (program, ...words) => {
+    // npm and npx are scripts on Windows.
+    const shell = process.platform === 'win32' && /^np[mx]$/.test(program);
+    const done = spawnSync(program, words, { cwd, env, shell, encoding: 'utf8' });
+    assert.is(done.status, 0, `${program} ${words.join(' ')}: ${done.stderr}`);
+    return done.stdout;
+  };
+}
+
+/** Carries out the page in `folder`, where the package is installed. */
+function follow(folder: string, run: Run): void {
+  assert.is(copy, 'cp -r node_modules/perpetuum/examples .');
+  const examples = join(folder, 'node_modules/perpetuum/examples');
+  cpSync(examples, join(folder, 'examples'), { recursive: true });
+
+  const commands = commandsOf(page).inBlocks;
+  assert.is(commands.length, 3);
+  for (const { words, prints } of commands) {
+    const printed = run('npx', 'perpetuum', ...words);
+    const [first = ''] = prints.split('\n');
+    assert.ok(printed.includes(first), `${words.join(' ')}: ${printed}`);
+  }
+  const [code = ''] = programsOf(page).others;
+  writeFileSync(
+    join(folder, 'program.mjs'),
+    `${code.replace('model.predictOne', 'console.log(model.predictOne').replace('); //', ')); //')}`,
+  );
+  assert.is(run(process.execPath, 'program.mjs'), 'yes\n');
+}
+
+test('start: from the packed package to predictions in a program', () =>
+  withFolder((home) => {
+    const folder = join(home, 'shop');
+    mkdirSync(folder);
+    symlinkSync(packageFolder, join(home, 'perpetuum'), 'junction');
+    const offline = { npm_config_cache: join(home, 'cache'), npm_config_offline: 'true' };
+    // The suite has built what the archive gets.
+    const run = runIn(folder, { ...offline, npm_config_ignore_scripts: 'true' });
+    for (const command of [pack, install]) run('npm', ...command.split(' ').slice(1));
+    follow(folder, run);
+  }));
+
+/** A repository with one commit: the package as it lies here. */
+function commitPackage(repository: string): void {
+  const run = runIn(packageFolder, {});
+  run('git', 'init', '--quiet', '--bare', repository);
+  const git = (...words: readonly string[]) =>
+    run('git', '--git-dir', repository, '--work-tree', packageFolder, ...words);
+  git('add', '--all');
+  const author = ['-c', 'user.name=test', '-c', 'user.email=test@localhost'];
+  git(...author, 'commit', '--quiet', '--message=all');
+}
+
+// Minutes: npm fetches the tools, and the package is built where it is installed.
+longTest('start: from a git URL to predictions in a program', () =>
+  withFolder((home) => {
+    const [repository, folder] = [join(home, 'perpetuum.git'), join(home, 'shop')];
+    commitPackage(repository);
+    mkdirSync(folder);
+    const run = runIn(folder, {});
+    const words = fromGit.trimEnd().split(' ').slice(1);
+    run('npm', ...words, `git+${pathToFileURL(repository).href}`);
+    follow(folder, run);
+  }),
+);
+
+test.run();

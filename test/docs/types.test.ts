@@ -1,0 +1,103 @@
+// The programs of README, docs/ and earlier releases compile as TypeScript, strictly and without a cast: one run of the
+// compiler checks them all against the sources.
+import { spawnSync } from 'node:child_process';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { packageFolder, withFolder } from '../helpers/command.ts';
+import { programsOf, readPages, type Page } from '../helpers/manual.ts';
+import { programOf } from '../helpers/manual-files.ts';
+
+/** Parts of programs, by their first words: what stands before and behind them. */
+const parts: Readonly<Record<string, readonly [before: string, behind: string]>> = {
+  'const correlations = createCorrelations(': [
+    `import { createCorrelations, createSchedule, type ScheduleContext } from 'perpetuum';
+     declare const ctx: ScheduleContext<object, unknown>;
+     declare const [variables, gram, changes]: [number, Float64Array, Float64Array];`,
+    '',
+  ],
+  '...stepwise(': [
+    `import { defineProgram, stepwise, walkPasses } from 'perpetuum';
+     declare const [works, bytes]: [[], number];
+     defineProgram({ name: 'steps', tables: () => [], start: () => undefined, push: () => undefined,`,
+    '});',
+  ],
+};
+
+/** Programs by the names of their files. */
+function filesOf(page: Page): ReadonlyMap<string, string> {
+  const { named, others } = programsOf(page, ['js', 'ts']);
+  const own = page.path.replaceAll('/', '-');
+  const files = new Map(named.map(({ path, code }) => [`${own}-${path}.ts`, code]));
+  const whole = others.filter((code) => {
+    const found = Object.entries(parts).find(([start]) => code.startsWith(start));
+    if (found === undefined) return true;
+    const [start, [before, behind]] = found;
+    files.set(
+      `${own}-${start.replaceAll(/\W+/g, '')}.ts`,
+      `${before}\n${code.replace(/^ *…$/m, '')}${behind}`,
+    );
+    return false;
+  });
+  if (whole.length > 0) files.set(`${own}.ts`, programOf(whole));
+  const scripts = programsOf(page, ['html'])
+    .others.join('')
+    .matchAll(/<script type="module">([^]*?)<\/script>/g);
+  // Pages in a browser load files by their places.
+  const codes = Array.from(scripts, ([, code = '']) =>
+    code.replace('./anywhere.js', 'perpetuum/anywhere'),
+  );
+  return codes.length === 0 ? files : files.set(`${own}-script.ts`, codes.join('\n'));
+}
+
+/** Programs of a release, each below the name of its file. */
+function releasedIn(file: string): readonly (readonly [string, string])[] {
+  const text = readFileSync(join(packageFolder, 'test/testdata/programs', file), 'utf8');
+  const found = text.matchAll(/^## (.*)\n\n```ts\n([^]*?)^```$/gm);
+  return Array.from(found, ([, name, code]) => [`${file}-${name}.ts`, code!]);
+}
+
+const settings = {
+  extends: join(packageFolder, 'tsconfig.json'),
+  compilerOptions: {
+    noEmit: true,
+    composite: false,
+    declaration: false,
+    emitDeclarationOnly: false,
+    noUncheckedIndexedAccess: false,
+    noUnusedLocals: false,
+    noUnusedParameters: false,
+    lib: ['es2023', 'dom'],
+    rootDir: '/',
+    typeRoots: [join(packageFolder, 'node_modules/@types')],
+    paths: {
+      perpetuum: [join(packageFolder, 'src/index.ts')],
+      'perpetuum/*': ['models', 'apps'].map((group) => join(packageFolder, 'src', group, '*/index.ts')),
+    },
+  },
+  include: ['*.ts', join(packageFolder, 'src/**/*.d.ts')],
+  exclude: [],
+};
+
+test('docs: programs of the manual and of earlier releases compile', () =>
+  withFolder((folder) => {
+    // Kernels below docs/research are AssemblyScript.
+    const pages = readPages().filter(({ path }) => !path.startsWith('docs/research/'));
+    const releases = readdirSync(join(packageFolder, 'test/testdata/programs'));
+    const files = [...pages.flatMap((page) => [...filesOf(page)]), ...releases.flatMap(releasedIn)];
+    assert.ok(files.length > 60, `${files.length} programs`);
+    writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
+    writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify(settings));
+    for (const [name, code] of files) writeFileSync(join(folder, name), code);
+    const compiler = join(packageFolder, 'node_modules/typescript/bin/tsc');
+    const { stdout } = spawnSync(process.execPath, [compiler, '-p', '.', '--pretty', 'false'], {
+      cwd: folder,
+      encoding: 'utf8',
+    });
+    // The sources are checked with settings of their own.
+    const wrong = stdout.split('\n').filter((line) => /^[^.\s]/.test(line));
+    assert.equal(wrong, []);
+  }));
+
+test.run();

@@ -1,0 +1,141 @@
+// Profiles of V8 as one tree and one row of runs.
+import type { Profiler } from 'node:inspector';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { limits } from '../../../../src/base/limits.ts';
+import { Stacks } from '../../../../src/engine/runtime/meter/stacks.ts';
+import type { Samples } from '../../../../src/engine/runtime/meter/thread-profile.ts';
+
+type Tree = readonly [name: string, url: string, ...children: Tree[]];
+
+/** A profile of a tree whose nodes have their names as ids; a sample a millisecond from `startMs`. */
+function profileOf(startMs: number, tree: Tree, names: readonly string[]): Profiler.Profile {
+  const nodes: Profiler.ProfileNode[] = [];
+  const ids = new Map<string, number>();
+  const add = ([functionName, url, ...children]: Tree): number => {
+    const id = nodes.length + 1;
+    ids.set(functionName, id);
+    const callFrame = { functionName, url, scriptId: '1', lineNumber: 4, columnNumber: 2 };
+    const node: Profiler.ProfileNode = { id, callFrame };
+    nodes.push(node);
+    node.children = children.map(add);
+    return id;
+  };
+  add(tree);
+  return {
+    nodes,
+    startTime: startMs * 1000,
+    endTime: (startMs + names.length) * 1000,
+    samples: names.map((name) => ids.get(name)!),
+    timeDeltas: names.map((_, i) => (i === 0 ? 0 : 1000)),
+  };
+}
+
+const numbers = (bytes: Uint8Array) => [...new Int32Array(bytes.slice().buffer)];
+
+/** [path of names, milliseconds] of every run. */
+function runsOf({ frames, nodes, runs }: Samples): readonly (readonly [string, number])[] {
+  const [tree, row] = [numbers(nodes), numbers(runs)];
+  const path = (node: number): string => {
+    const name = frames[tree[2 * node + 1]!]![0];
+    return node === 0 ? '' : `${path(tree[2 * node]!)}/${name}`;
+  };
+  return Array.from({ length: row.length / 2 }, (_, i) => [
+    path(row[2 * i]!),
+    row[2 * i + 1]! / 1000,
+  ]);
+}
+
+const tree: Tree = [
+  '(root)',
+  '',
+  [
+    'push',
+    'file:///program.js',
+    [
+      'metered',
+      'file:///meter.js',
+      ['js-to-wasm:ii:i', 'wasm://wasm/1', ['a/b/f32_dot', 'wasm://wasm/1']],
+    ],
+    ['wait', ''],
+  ],
+  ['(garbage collector)', ''],
+  ['(idle)', ''],
+  ['(program)', ''],
+];
+
+test('stacks: kernels stand under who calls them, garbage on what it interrupts, waits say for whom', () => {
+  const stacks = new Stacks(90, (url) => url.endsWith('meter.js'));
+  const names = [
+    'push',
+    'a/b/f32_dot',
+    'a/b/f32_dot',
+    '(garbage collector)',
+    'wait',
+    'wait',
+    '(idle)',
+  ];
+  const waits = [{ fromMs: 103.9, toMs: 104.5, whom: 'worker 1' }];
+  const pauses = stacks.add(profileOf(100, tree, names), waits, 'the thread starts');
+  const samples = stacks.end();
+  assert.equal(runsOf(samples), [
+    ['/the thread starts', 10],
+    ['/push', 1],
+    ['/push/f32_dot', 2],
+    ['/push/f32_dot/garbage collection', 1],
+    ['/push/wait/waiting for worker 1', 1],
+    ['/push/wait', 1],
+    ['/idle', 1],
+  ]);
+  assert.equal(pauses, [
+    { cause: 'collecting', atMs: 103, ms: 1 },
+    { cause: 'idle', atMs: 106, ms: 1 },
+  ]);
+  const kernel = samples.frames.find(([name]) => name === 'f32_dot');
+  assert.equal(kernel, ['f32_dot', 'a/b.ts', 0, 0]);
+  assert.equal(
+    samples.frames.find(([name]) => name === 'push'),
+    ['push', 'file:///program.js', 5, 3],
+  );
+});
+
+test('stacks: profiles follow each other in one tree, and their gaps have a name', () => {
+  const stacks = new Stacks(100, () => false);
+  stacks.add(profileOf(100, tree, ['push', 'push']), [], 'start');
+  stacks.add(profileOf(105, tree, ['push', '(program)']), [], 'the profiler');
+  assert.equal(runsOf(stacks.end()), [
+    ['/push', 2],
+    ['/the profiler', 3],
+    ['/push', 1],
+    ['/native code', 1],
+  ]);
+});
+
+test('stacks: of too many runs every two become one, and no time is lost', () => {
+  const stacks = new Stacks(0, () => false);
+  const names = Array.from({ length: limits.profileRunsMax + 2 }, (_, i) =>
+    i % 2 ? 'push' : 'wait',
+  );
+  stacks.add(profileOf(0, tree, names), [], 'start');
+  assert.ok(stacks.thin());
+  assert.not.ok(stacks.thin(), 'once is enough');
+  const runs = runsOf(stacks.end());
+  assert.is(
+    runs.reduce((sum, [, ms]) => sum + ms, 0),
+    names.length,
+  );
+});
+
+test('stacks: deeper frames than there is room for count for those below them', () => {
+  const stacks = new Stacks(0, () => false);
+  const count = limits.profileNodesMax + 10;
+  const children = Array.from({ length: count }, (_, i): Tree => [`f${i}`, '']);
+  stacks.add(
+    profileOf(0, ['(root)', '', ['push', '', ...children]], [`f${count - 1}`]),
+    [],
+    'start',
+  );
+  assert.equal(runsOf(stacks.end()), [['/push', 1]]);
+});
+
+test.run();

@@ -1,0 +1,38 @@
+// The seeds of the fuzz of scheduled programs. PERPETUUM_FIRST_SEED and PERPETUUM_SEEDS select them; a failure
+// prints the command that repeats it.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { fuzzScheduled } from '../../helpers/scheduled-fuzz.ts';
+import { all } from '../../helpers/long.ts';
+
+const seeds = Number(process.env['PERPETUUM_SEEDS'] ?? (all ? 20_000 : 100));
+const first = Number(process.env['PERPETUUM_FIRST_SEED'] ?? 1);
+const command = 'npm test -- --only sim-scheduled-seeds';
+
+test(`simulated scheduled runs: every partial once and in order, same bits (${seeds} seeds)`, () => {
+  const total = { pulls: 0, finished: 0, faults: 0 };
+  for (let seed = first; seed < first + seeds; seed++) {
+    const { findings, pulls, finished, faults, last } = fuzzScheduled(seed);
+    total.pulls += pulls;
+    total.finished += finished;
+    total.faults += faults;
+    if (findings.length === 0) continue;
+    const again = `PERPETUUM_FIRST_SEED=${seed} PERPETUUM_SEEDS=1 ${command}`;
+    assert.unreachable([...last(), `SEED=${seed}`, ...findings, again].join('\n'));
+  }
+  if (seeds < 100) return;
+  assert.ok(total.pulls > 4 * seeds, `partials are checked: ${total.pulls} clocks`);
+  assert.ok(total.finished > 2 * seeds, `hosts finish: ${total.finished}`);
+  assert.ok(total.faults > seeds / 10, `hosts end with a fault: ${total.faults}`);
+});
+
+/** Seeds that have found something, and what. */
+const found = [
+  [3782, 'a fault that comes when a host has finished is none of its run'],
+  [9152, 'a host that was frozen while it gave up still says so'],
+] as const;
+for (const [seed, what] of found) {
+  test(what, () => assert.equal(fuzzScheduled(seed).findings, []));
+}
+
+test.run();

@@ -1,0 +1,154 @@
+// A host process that is forked before anyone knows its job (src/jobs/launcher/fork-host.ts).
+import { spawn, type ChildProcess } from 'node:child_process';
+import { EventEmitter, once } from 'node:events';
+import { pathToFileURL } from 'node:url';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { serveGuardian } from '../../../src/jobs/launcher/host-process.ts';
+import { forkAhead, forkHost, hostFlags } from '../../../src/jobs/launcher/fork-host.ts';
+import { forkRank } from '../../../src/jobs/launcher/rank-process.ts';
+import { built } from '../../helpers/command.ts';
+import type { RankEnd } from '../../../src/jobs/launcher/guardian-machine.ts';
+
+const entry = new URL('./fake-host.js', import.meta.url);
+
+/** Forks fake hosts; the first may be one that keeps to no protocol. */
+function forking(first?: 'mute' | 'dies') {
+  const hosts: ChildProcess[] = [];
+  const fork = () => {
+    if (first !== undefined && hosts.length === 0) process.env['FAKE_HOST'] = first;
+    const host = forkHost(entry);
+    delete process.env['FAKE_HOST'];
+    hosts.push(host);
+    return host;
+  };
+  return { hosts, fork };
+}
+
+async function end(host: ChildProcess): Promise<void> {
+  host.kill('SIGKILL');
+  await once(host, 'exit');
+}
+
+const firstWord = async (host: ChildProcess) => {
+  const [message] = (await once(host, 'message')) as [{ kind: string }];
+  return message.kind;
+};
+
+test('fork ahead: whoever takes it hears what it said before', async () => {
+  const { hosts, fork } = forking();
+  const ahead = forkAhead(fork);
+  // Its first message arrives before there is a listener.
+  await new Promise((resolve) => setTimeout(resolve, 500));
+  const host = ahead.take();
+  assert.is(host, hosts[0]);
+  assert.is(await firstWord(host), 'ready');
+  ahead.drop();
+  assert.is(host.killed, false, 'one that is taken is not dropped');
+  const other = ahead.take();
+  assert.is(other, hosts[1], 'a second job has a process of its own');
+  await Promise.all([end(host), end(other)]);
+});
+
+test('fork ahead: several are taken in their order, and the rest is ended', async () => {
+  const { hosts, fork } = forking();
+  const ahead = forkAhead(fork, 3);
+  const taken = [ahead.take(), ahead.take()];
+  assert.equal(taken, hosts.slice(0, 2));
+  ahead.drop();
+  await once(hosts[2]!, 'exit');
+  assert.is(hosts[2]!.signalCode, 'SIGKILL');
+  assert.equal(await Promise.all(taken.map(firstWord)), ['ready', 'ready']);
+  await Promise.all(taken.map(end));
+});
+
+test('fork ahead: one that has ended is replaced', async () => {
+  const { hosts, fork } = forking('dies');
+  const ahead = forkAhead(fork);
+  await once(hosts[0]!, 'exit');
+  const host = ahead.take();
+  assert.is(await firstWord(host), 'ready');
+  await end(host);
+});
+
+test('fork ahead: one that cannot be started is no crash, and replaced', async () => {
+  const none = forkHost(new URL('file:///'));
+  const { hosts, fork } = forking();
+  const queue = [spawn('no-such-program'), none];
+  const ahead = forkAhead(() => queue.shift() ?? fork());
+  await new Promise((resolve) => setImmediate(resolve));
+  assert.is(ahead.take(), none, 'the second, whatever it is');
+  await end(none);
+  assert.is(hosts.length, 0);
+});
+
+test('fork ahead: one that nobody takes is ended', async () => {
+  const { hosts, fork } = forking('mute');
+  forkAhead(fork).drop();
+  await once(hosts[0]!, 'exit');
+  assert.is(hosts[0]?.signalCode, 'SIGKILL');
+});
+
+test('fork ahead: a host whose guardian has gone while it started ends', () => {
+  const said: unknown[] = [];
+  const codes: number[] = [];
+  const channel = {
+    connected: false,
+    on: () => channel as never,
+    send: (message: unknown) => Boolean(said.push(message)),
+  };
+  serveGuardian({
+    channel: channel,
+    exit: (code) => void codes.push(code),
+    runJob: () => Promise.reject(new Error('no job')),
+    folder: undefined,
+  });
+  assert.equal([codes, said], [[1], []]);
+});
+
+/** Node's options in the host process of a command that was started with `options`. */
+async function optionsOfHost(...options: string[]): Promise<unknown> {
+  const child = spawn(process.execPath, [...options, 'train', 'mlr', 'options']);
+  let err = '';
+  child.stderr.on('data', (text: Buffer) => (err += text.toString()));
+  await once(child, 'close');
+  return JSON.parse(/^options (.*)$/m.exec(err)?.[1] ?? JSON.stringify(err)) as unknown;
+}
+
+test('a host has the options of Node that the command has, but no program given as text', async () => {
+  const command = built('fake-cli.js');
+  const text = `import(${JSON.stringify(pathToFileURL(command).href)})`;
+  const common = '--enable-source-maps';
+  assert.equal(await optionsOfHost(common, command), [common, ...hostFlags]);
+  assert.equal(await optionsOfHost(common, '-e', text, 'itself'), hostFlags);
+});
+
+test('a host that cannot be started ends once, with a remedy', () => {
+  const ends: RankEnd[] = [];
+  const child = Object.assign(new EventEmitter(), { pid: undefined, stdout: null, stderr: null });
+  const rank = forkRank(
+    child as unknown as ChildProcess,
+    {
+      message: () => undefined,
+      text: () => undefined,
+      ended: (end) => ends.push(end),
+      err: process.stderr,
+    },
+    'the host process',
+  );
+  for (let i = 0; i < 2; i++) child.emit('error', new Error('spawn node EAGAIN'));
+  rank.release();
+  assert.equal(
+    ends.map(({ fault }) => fault),
+    [
+      {
+        code: 'ERR_LIMIT',
+        message:
+          'the host process could not be started: spawn node EAGAIN\n' +
+          'the limit on processes and threads may have been reached: raise ulimit -u, or pids.max of the container, or use fewer --threads',
+      },
+    ],
+  );
+});
+
+test.run();

@@ -1,0 +1,198 @@
+// Manifests for Kubernetes: each field is one that the API has, and processes with the environment of the pods train
+// together.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { manifestsOf, yamlOf, type Manifest } from '../../../src/jobs/launcher/kubernetes.ts';
+import { built, lastEvent, perpetuum, startScript, withFolder } from '../../helpers/command.ts';
+import { exampleData } from '../../helpers/models.ts';
+
+const options = {
+  hosts: 2,
+  name: 'run',
+  image: 'perpetuum',
+  claim: 'data',
+  line: ['train', 'mlr', 'data.csv', '--json'],
+  secret: new Uint8Array(32).fill(7),
+  threads: undefined,
+  memory: undefined,
+  joinTimeoutMs: undefined,
+};
+
+/** Fields of the API that manifests may have, by type: a name in brackets is a list of that type. */
+const types: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  Secret: { apiVersion: 'text', kind: 'text', metadata: 'Meta', data: 'Texts' },
+  Service: { apiVersion: 'text', kind: 'text', metadata: 'Meta', spec: 'ServiceSpec' },
+  Job: { apiVersion: 'text', kind: 'text', metadata: 'Meta', spec: 'JobSpec' },
+  JobSet: { apiVersion: 'text', kind: 'text', metadata: 'Meta', spec: 'JobSetSpec' },
+  Meta: { name: 'text' },
+  ServiceSpec: {
+    clusterIP: 'text',
+    publishNotReadyAddresses: 'flag',
+    selector: 'Texts',
+    ports: '[Port]',
+  },
+  Port: { name: 'text', port: 'number' },
+  JobSetSpec: { network: 'Network', replicatedJobs: '[Replicated]' },
+  Network: { enableDNSHostnames: 'flag', subdomain: 'text', publishNotReadyAddresses: 'flag' },
+  Replicated: { name: 'text', replicas: 'number', template: 'JobTemplate' },
+  JobTemplate: { spec: 'JobSpec' },
+  JobSpec: {
+    completionMode: 'text',
+    completions: 'number',
+    parallelism: 'number',
+    backoffLimit: 'number',
+    podFailurePolicy: 'PodPolicy',
+    template: 'PodTemplate',
+  },
+  PodPolicy: { rules: '[PodRule]' },
+  PodRule: { action: 'text', onExitCodes: 'Codes', onPodConditions: '[Condition]' },
+  Condition: { type: 'text', status: 'text' },
+  Codes: { containerName: 'text', operator: 'text', values: '[number]' },
+  PodTemplate: { spec: 'Pod' },
+  Pod: {
+    subdomain: 'text',
+    restartPolicy: 'text',
+    terminationGracePeriodSeconds: 'number',
+    securityContext: 'PodSecurity',
+    containers: '[Container]',
+    volumes: '[Volume]',
+  },
+  PodSecurity: { fsGroup: 'number' },
+  Resources: { requests: 'Texts', limits: 'Texts' },
+  Container: {
+    name: 'text',
+    image: 'text',
+    args: '[text]',
+    workingDir: 'text',
+    resources: 'Resources',
+    env: '[Variable]',
+    volumeMounts: '[Mount]',
+  },
+  Variable: { name: 'text', value: 'text', valueFrom: 'Source' },
+  Source: { fieldRef: 'Field' },
+  Field: { fieldPath: 'text' },
+  Mount: { name: 'text', mountPath: 'text', readOnly: 'flag' },
+  Volume: { name: 'text', persistentVolumeClaim: 'Claim', secret: 'SecretVolume' },
+  Claim: { claimName: 'text' },
+  SecretVolume: { secretName: 'text', defaultMode: 'number' },
+};
+
+const plain: Readonly<Record<string, string>> = {
+  text: 'string',
+  number: 'number',
+  flag: 'boolean',
+};
+
+/** The first thing that the API would refuse. */
+function problemIn(value: unknown, type: string, path: string): string | undefined {
+  const found = plain[type];
+  if (found !== undefined) return typeof value === found ? undefined : `${path} is no ${type}`;
+  if (type.startsWith('[')) {
+    if (!Array.isArray(value)) return `${path} is no list`;
+    const items = value.map((item, i) => problemIn(item, type.slice(1, -1), `${path}[${i}]`));
+    return items.find((problem) => problem !== undefined);
+  }
+  const fields = Object.entries(value as object);
+  const problems = fields.map(([name, its]) => {
+    const own = type === 'Texts' ? 'text' : types[type]?.[name];
+    return own === undefined ? `${path} has no ${name}` : problemIn(its, own, `${path}.${name}`);
+  });
+  return problems.find((problem) => problem !== undefined);
+}
+
+type PodPart = { readonly spec: Pod };
+type Pod = {
+  readonly containers: readonly {
+    readonly args: readonly string[];
+    readonly env: readonly { readonly name: string; readonly value?: string }[];
+  }[];
+};
+
+type Pods = Parameters<typeof manifestsOf>[0];
+
+function containerOf(pods: Pods): Pod['containers'][number] {
+  const job = manifestsOf(pods).at(-1) as Manifest;
+  const { template } = job['spec'] as unknown as { readonly template: PodPart };
+  return template.spec.containers[0]!;
+}
+
+for (const isPlainJob of [false, true]) {
+  const manifests = manifestsOf({ ...options, isPlainJob });
+  const kinds = manifests.map(({ kind }) => kind as string);
+
+  test(`kubernetes: ${kinds.join(', ')}: fields that the API has`, () => {
+    assert.equal(kinds, isPlainJob ? ['Secret', 'Service', 'Job'] : ['Secret', 'JobSet']);
+    for (const manifest of manifests) {
+      assert.is(problemIn(manifest, manifest['kind'] as string, ''), undefined);
+    }
+    const text = yamlOf(manifests);
+    assert.is(text.split('---\n').length, manifests.length);
+    assert.match(text, /\n *- name: "RANK"\n *valueFrom:\n *fieldRef:\n/);
+  });
+}
+
+test('kubernetes: words of the command reach the pods as they are', () => {
+  const line = ['train', './own.mjs', '--set', 'a=$(B) "c" $$5'];
+  const text = yamlOf(manifestsOf({ ...options, line, isPlainJob: true }));
+  assert.ok(text.includes(String.raw`"a=$$(B) \"c\" $$$$5"`), text);
+});
+
+test('kubernetes: pods have the threads that they ask for, and wait for each other as long as asked', () => {
+  const added = (line: readonly string[], asked: Partial<Pods> = {}) => {
+    const pods = { ...options, ...asked, line, isPlainJob: true };
+    return containerOf(pods).args.slice(line.length).join(' ');
+  };
+  const line = ['train', 'mlr', 'data.csv'];
+  const secret = '--secret /etc/perpetuum/secret';
+  assert.is(added(line), `--threads 1 ${secret} --join-timeout 600`);
+  assert.is(added(line, { joinTimeoutMs: 1500 }), `--threads 1 ${secret} --join-timeout 1.5`);
+  assert.is(added(line, { hosts: 1 }), '--threads 1');
+  const own = [...line, '--threads=8', '--join-timeout', '20'];
+  assert.is(added(own, { threads: 8, joinTimeoutMs: 20_000 }), secret);
+});
+
+test('kubernetes: pods that were evicted, or lost another one, use up no restart', () => {
+  for (const isPlainJob of [false, true]) {
+    const text = yamlOf(manifestsOf({ ...options, isPlainJob, threads: 8, memory: 3e9 }));
+    const rules = text.split('"Ignore"\n').slice(1);
+    assert.is(rules.length, 2);
+    assert.match(rules[0]!, /^ *onPodConditions:\n *- type: "DisruptionTarget"/);
+    assert.match(rules[1]!, /^ *onExitCodes:\n[^-]*values: \[4, 143\]\n[^]*"FailJob"/);
+    assert.match(text, /requests:\n *cpu: "8"\n *memory: "2862Mi"/);
+  }
+});
+
+test('kubernetes: processes with the environment of the pods train together', () =>
+  withFolder(async (folder) => {
+    if (process.platform === 'win32') return;
+    const line = ['train', 'mlr', exampleData('digits.csv.gz'), '--passes', '5', '--json'];
+    const container = containerOf({ ...options, line, isPlainJob: true });
+    const secret = join(folder, 'secret');
+    writeFileSync(secret, options.secret, { mode: 0o600 });
+    const port = 15_000 + (process.pid % 15_000);
+    // Here are neither names of pods nor mounts.
+    const here: Readonly<Record<string, string>> = {
+      MASTER_ADDR: '127.0.0.1',
+      MASTER_PORT: `${port}`,
+    };
+    const args = container.args.map((word) => (word.endsWith('/secret') ? secret : word));
+    const ends = await Promise.all(
+      ['0', '1'].map((rank) => {
+        const env = container.env.map(({ name, value = rank }) => `${name}=${here[name] ?? value}`);
+        return startScript(built('cli.js'), args, undefined, ['env', ...env]).ended;
+      }),
+    );
+    assert.equal(
+      ends.map(({ code }) => code),
+      [0, 0],
+      ends.map(({ err }) => err).join(''),
+    );
+    const alone = lastEvent(await perpetuum(line));
+    const together = lastEvent(ends[0]!);
+    assert.is(together['hosts'], 2);
+    assert.is(together['modelHash'], alone['modelHash']);
+  }));
+
+test.run();

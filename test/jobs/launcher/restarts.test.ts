@@ -1,0 +1,175 @@
+// When a launch begins again after it has lost a host, and when it does not. test/jobs/simulation/restarts has the rest, by seeds.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { JobDone, TrainDone } from '../../../src/jobs/job.ts';
+import type { FromHost } from '../../../src/jobs/launcher/channel.ts';
+import { RestartMachine, type RestartOutput } from '../../../src/jobs/launcher/restart-machine.ts';
+import type { RankEnd } from '../../../src/jobs/launcher/guardian-machine.ts';
+
+const end: RankEnd = { code: null, signal: 'SIGKILL', lastWords: [] };
+const away: RankEnd = {
+  code: 255,
+  signal: null,
+  lastWords: [],
+  fault: { code: 'ERR_PEER_LOST', message: 'b: it cannot be reached' },
+};
+const unknown: RankEnd = {
+  ...away,
+  fault: { code: 'ERR_CONFIG', message: 'b: its name is not known' },
+};
+const done: JobDone = { command: 'train', result: { model: 'mlr' } as TrainDone };
+
+function open(restartsMax = 3, spares = 0) {
+  const machine = new RestartMachine({
+    hosts: ['a', 'b', 'c', 'd', 'e'].slice(0, 3 + spares),
+    spares,
+    port: 0,
+    deadlineMs: undefined,
+    silentTicksMax: 3,
+    keepsStates: true,
+    ownProgram: false,
+    restartsMax,
+  });
+  machine.step({ kind: 'begin' });
+  const say = (rank: number, message: FromHost) => machine.step({ kind: 'message', rank, message });
+  const leave = (rank: number, how = end) => machine.step({ kind: 'exit', rank, end: how });
+  return {
+    machine,
+    say,
+    leave,
+    /** All ranks work, and rank 0 has reported a clock. */
+    work(size: number, clock: number) {
+      for (let rank = 0; rank < size; rank++) say(rank, { kind: 'ready' });
+      say(0, { kind: 'event', event: { kind: 'listening', host: 'a', port: 1 } });
+      say(0, { kind: 'event', event: { kind: 'progress', clock, values: {} } });
+    },
+    /** Rank `lost` is gone first, then the others; the last outputs. */
+    lose(size: number, lost: number, how = end): readonly RestartOutput[] {
+      const others = Array.from({ length: size }, (_, rank) => rank).filter((one) => one !== lost);
+      let last = leave(lost, how);
+      for (const rank of others) last = leave(rank);
+      return last;
+    },
+  };
+}
+
+const kinds = (outputs: readonly RestartOutput[]) => outputs.map(({ kind }) => kind).join(' ');
+const failureOf = (outputs: readonly RestartOutput[]) => {
+  const found = outputs.find((output) => output.kind === 'failure');
+  return found?.kind === 'failure' ? found.fault.message : '';
+};
+
+test('restarts: a lost host begins again with the others, and the result says so', () => {
+  const run = open();
+  run.work(3, 12);
+  const [restart, ...starts] = run.lose(3, 1);
+  assert.is(kinds(starts), 'start start start');
+  assert.equal(restart?.kind === 'restart' && [restart.members, restart.restart], [[0, 1, 2], 1]);
+  run.work(3, 40);
+  const [result] = run.say(0, { kind: 'done', done });
+  assert.equal(result, {
+    kind: 'result',
+    done: { command: 'train', result: { model: 'mlr', restarts: 1 } },
+  });
+});
+
+test('restarts: a machine that is taken away again before its first clock is no reason to end', () => {
+  const run = open(50);
+  run.work(3, 12);
+  run.lose(3, 1);
+  for (let restart = 2; restart < 9; restart++) {
+    for (let rank = 0; rank < 3; rank++) run.say(rank, { kind: 'ready' });
+    assert.match(kinds(run.lose(3, 1)), /^restart/);
+  }
+});
+
+test('restarts: a process that fails by itself again at the same clock ends the run with its cause', () => {
+  const run = open();
+  const crash = { ...end, signal: 'SIGSEGV' };
+  run.work(3, 12);
+  run.lose(3, 1, crash);
+  run.work(3, 12);
+  const outputs = run.lose(3, 1, crash);
+  assert.is(kinds(outputs), 'failure exit');
+  assert.match(failureOf(outputs), /^rank 1 \(b\) is lost: .* at clock 12\n[^]*before the restart/);
+});
+
+test('restarts: the first loss of a host that nobody can name, before any clock, is no repetition', () => {
+  const run = open();
+  for (let rank = 0; rank < 3; rank++) run.say(rank, { kind: 'ready' });
+  run.say(0, { kind: 'event', event: { kind: 'listening', host: 'a', port: 1 } });
+  run.say(1, { kind: 'fault', fault: { code: 'ERR_PEER_LOST', message: 'no answer' } });
+  run.machine.step({ kind: 'causeOver' });
+  assert.match(kinds(run.lose(3, 0)), /^restart/);
+});
+
+for (const [why, how] of [
+  ['stays away', away],
+  ['has lost its name or key', unknown],
+] as const) {
+  test(`restarts: a host that ${why} is left out, and counts for none`, () => {
+    const run = open(1);
+    run.work(3, 12);
+    run.lose(3, 1);
+    const [restart] = run.lose(3, 1, how);
+    assert.equal(restart?.kind === 'restart' && [restart.members, restart.restart], [[0, 2], 1]);
+    run.work(2, 30);
+    const last = run.lose(2, 1);
+    assert.is(kinds(last), 'failure exit');
+    assert.match(failureOf(last), /^rank 1 \(c\) is lost[^]*after 1 restart/);
+  });
+
+  test(`restarts: a spare host begins in the place of one that ${why}`, () => {
+    const run = open(3, 1);
+    const [restart] = run.lose(3, 1, how);
+    assert.equal(restart?.kind === 'restart' && [restart.members, restart.restart], [[0, 2, 3], 0]);
+    assert.is(kinds(run.lose(3, 0, how)), 'failure exit');
+  });
+
+  test(`restarts: none at the start for one that ${why}`, () => {
+    assert.is(kinds(open().lose(3, 1, how)), 'failure exit');
+  });
+}
+
+test('restarts: a machine that is switched off never answers, and is left out, too', () => {
+  const run = open();
+  run.work(3, 12);
+  run.lose(3, 1);
+  for (const rank of [0, 2]) run.say(rank, { kind: 'ready' });
+  const outputs = [1, 2, 3, 4].flatMap(() => {
+    for (const rank of [0, 2]) run.say(rank, { kind: 'alive' });
+    return run.machine.step({ kind: 'tick' });
+  });
+  assert.match(kinds(outputs), /^kill /);
+  const [restart] = run.lose(3, 1);
+  assert.equal(restart?.kind === 'restart' && restart.members, [0, 2]);
+});
+
+test('restarts: a spare host takes the place of one that stays away, until that comes back', () => {
+  const run = open(3, 1);
+  const membersOf = ([restart]: readonly RestartOutput[]) =>
+    restart?.kind === 'restart' && [restart.members, restart.restart];
+  run.work(3, 12);
+  assert.equal(membersOf(run.lose(3, 1)), [[0, 1, 2], 1]);
+  assert.equal(membersOf(run.lose(3, 1, away)), [[0, 2, 3], 1]);
+  run.work(3, 30);
+  assert.equal(membersOf(run.lose(3, 0)), [[0, 1, 2], 2]);
+  assert.equal(membersOf(run.lose(3, 0, away)), [[1, 2, 3], 2]);
+  assert.equal(membersOf(run.lose(3, 2, away)), [[1, 2], 2]);
+});
+
+test('restarts: none after a signal, and none for other faults', () => {
+  const stopped = open();
+  stopped.work(3, 12);
+  stopped.leave(1);
+  stopped.machine.step({ kind: 'signal', name: 'SIGINT' });
+  stopped.leave(0);
+  assert.is(kinds(stopped.leave(2)), 'failure exit');
+
+  const wrong = open();
+  wrong.work(3, 12);
+  wrong.say(1, { kind: 'fault', fault: { code: 'ERR_DATA', message: 'a:1:1: bad' } });
+  assert.is(kinds(wrong.lose(3, 1)), 'failure exit');
+});
+
+test.run();

@@ -1,0 +1,68 @@
+// The seeds of the fuzz of restarts. PERPETUUM_FIRST_SEED and PERPETUUM_SEEDS select them; a failure prints the
+// command that repeats it.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { RestartMachine } from '../../../src/jobs/launcher/restart-machine.ts';
+import { all, some } from '../../helpers/long.ts';
+import { fuzzRestarts, type Planted } from '../../helpers/restarts-fuzz.ts';
+
+const seeds = Number(process.env['PERPETUUM_SEEDS'] ?? (all ? 10_000 : 1000));
+const first = Number(process.env['PERPETUUM_FIRST_SEED'] ?? 1);
+const command = 'npm test -- --only sim-restarts';
+
+test(`simulated launches: whatever is killed, the same result or an end with its cause (${seeds} seeds)`, () => {
+  const total = { restarts: 0, finished: 0 };
+  for (let seed = first; seed < first + seeds; seed++) {
+    const { findings, restarts, code, trace } = fuzzRestarts(seed);
+    total.restarts += restarts;
+    if (code === 0) total.finished += 1;
+    if (findings.length === 0) continue;
+    const again = `PERPETUUM_FIRST_SEED=${seed} PERPETUUM_SEEDS=1 ${command}`;
+    assert.unreachable([...trace, ...findings, again].join('\n'));
+  }
+  if (seeds < 100) return;
+  assert.ok(total.restarts > seeds / 4, `launches begin again: ${total.restarts}`);
+  assert.ok(total.finished > seeds / 4, `launches finish: ${total.finished}`);
+});
+
+/** Forgets with each restart that there was one. */
+function forgetful(config: ConstructorParameters<typeof RestartMachine>[0]) {
+  let machine = new RestartMachine(config);
+  return {
+    step(input: Parameters<RestartMachine['step']>[0]) {
+      const outputs = machine.step(input);
+      const isNew = outputs.some(({ kind }) => kind === 'restart');
+      if (!isNew) return outputs;
+      machine = new RestartMachine(config);
+      return [
+        ...outputs.filter(({ kind }) => kind !== 'start'),
+        ...machine.step({ kind: 'begin' }),
+      ];
+    },
+  };
+}
+
+/** Hears no signal. */
+function deaf(config: ConstructorParameters<typeof RestartMachine>[0]) {
+  const machine = new RestartMachine(config);
+  return {
+    step: (input: Parameters<RestartMachine['step']>[0]) =>
+      input.kind === 'signal' ? [] : machine.step(input),
+  };
+}
+
+const bugs: readonly (readonly [name: string, planted: Planted, words: RegExp])[] = [
+  ['states without what lies on other hosts', { gathers: false }, /^the result is/],
+  ['restarts without end', { machine: forgetful }, /restarts$|does not end/],
+  ['a signal that nobody hears', { machine: deaf }, /stopped (?:begins again|goes on)/],
+];
+
+for (const [name, planted, words] of some(bugs, 2)) {
+  test(`simulated launches: a planted bug is found (${name})`, () => {
+    const isFound = (seed: number) =>
+      fuzzRestarts(seed, planted).findings.some((line) => words.test(line));
+    assert.ok(Array.from({ length: 100 }, (_, i) => i + 1).some(isFound), 'in none of 100 seeds');
+  });
+}
+
+test.run();

@@ -1,0 +1,112 @@
+// Rotation of lda: workers sample disjoint words at the same time, each with a copy of the topic totals. The claims
+// about it, with the numbers of docs/research/claims.md, are tested on simulated hosts from the blocks and copies.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { ldaRotation } from '../../../src/models/topics/lda/program.ts';
+import type { AnyProgram } from '../../../src/engine/program/program.ts';
+import { noFaults } from '../../../src/engine/simulator/faults.ts';
+import { withFolder } from '../../helpers/command.ts';
+import { prngOf } from '../../helpers/lab.ts';
+import { libsvmOf, plantTopics } from '../../helpers/lda.ts';
+import { a9aJob, trainSimulated } from '../../helpers/simulate.ts';
+
+type Stratum = {
+  /** Words of each block that is sampled, and who does it. */
+  readonly blocks: { readonly part: number; readonly first: number; readonly last: number }[];
+  /** Σ_p ‖s̃_p − s‖₁ by the copies that the parts leave behind. */
+  distance: number;
+};
+
+/** Trains lda on three simulated hosts; returns the strata by pass, and the program's reports of the pass. */
+async function rotated(partitions: number) {
+  const known = plantTopics(prngOf(5), { topics: 6, documents: 400, length: 40 });
+  const passes: { readonly strata: readonly Stratum[]; readonly drift: number }[] = [];
+  let strata: Stratum[] = [];
+  const change = (any: AnyProgram): AnyProgram => {
+    const program = any as typeof ldaRotation;
+    return {
+      ...program,
+      schedule(ctx) {
+        const works = program.schedule!(ctx);
+        if (works?.[0]?.phase === 'sample') strata.push({ blocks: [], distance: 0 });
+        return works;
+      },
+      push(ctx, work) {
+        if (work.phase !== 'sample') return program.push(ctx, work);
+        const words = (block: number) => ctx.arena.i32[ctx.buffer('blocks') / 4 + block]!;
+        for (const block of work.items) {
+          const [part, column] = [Math.floor(block / ctx.partitions), block % ctx.partitions];
+          strata.at(-1).blocks.push({ part, first: words(column), last: words(column + 1) });
+        }
+        return program.push(ctx, work);
+      },
+      pull(ctx, partials) {
+        const stratum = strata.at(-1);
+        if (stratum?.distance === 0) stratum.distance = distanceOf(ctx);
+        program.pull!(ctx, partials);
+      },
+    } satisfies typeof ldaRotation;
+  };
+  await withFolder(async (folder) => {
+    const data = join(folder, 'train.svm');
+    writeFileSync(data, libsvmOf(known.documents));
+    const job = { model: 'lda', options: { topics: 6 }, data: [data], passes: 8, partitions };
+    await trainSimulated(a9aJob(job), [1, 2, 1], noFaults, change, (event) => {
+      if (event.kind !== 'progress' || event.values['drift'] === undefined) return;
+      passes.push({ strata, drift: event.values['drift'] });
+      strata = [];
+    });
+  });
+  return { passes, tokens: known.documents.flat().length, words: known.words };
+}
+
+type Pulling = Parameters<NonNullable<typeof ldaRotation.pull>>[0];
+
+/** Distance between the totals of topics that each part ends with and the true ones. */
+function distanceOf({ arena, buffer, options: { topics }, partitions }: Pulling): number {
+  const row = (name: string, index: number) => {
+    const at = buffer(name) / 4 + index * topics;
+    return Array.from(arena.i32.subarray(at, at + topics));
+  };
+  const before = row('totals', 0);
+  const copies = Array.from({ length: partitions }, (_, part) => row('copies', part));
+  const gained = (k: number) => copies.reduce((sum, copy) => sum + copy[k]! - before[k]!, 0);
+  const now = before.map((own, k) => own + gained(k));
+  return copies.flat().reduce((sum, own, i) => sum + Math.abs(own - now[i % topics]!), 0);
+}
+
+test('T13: Δ is how far the topic totals of a part are off, and shrinks; one part sees no error', async () => {
+  const { passes, tokens } = await rotated(8);
+  for (const { strata, drift } of passes) {
+    const most = Math.max(...strata.map(({ distance }) => distance)) / (8 * tokens);
+    assert.ok(Math.abs(drift - most) < 1e-12, `it says ${drift}, and is ${most}`);
+  }
+  const [first, last] = [passes[0]!.drift, passes.at(-1).drift];
+  assert.ok(first <= 2 && last > 0 && last < first / 5, `${first} → ${last}`);
+  const alone = await rotated(1);
+  assert.ok(alone.passes.every(({ drift }) => drift === 0));
+});
+
+test('T15: no word is sampled by two workers at one time, and a pass samples each in all parts', async () => {
+  const { passes, words } = await rotated(8);
+  for (const { strata } of passes) {
+    const visits = new Map<string, number>();
+    assert.is(strata.length, 8);
+    for (const { blocks } of strata) {
+      const inOrder = [...blocks].sort((a, b) => a.first - b.first);
+      assert.is(new Set(blocks.map(({ part }) => part)).size, 8, 'each part has one block');
+      let next = 0;
+      for (const { part, first, last } of inOrder) {
+        assert.is(first, next, `words from ${next} on are sampled by nobody, or twice`);
+        next = last;
+        visits.set(`${part} ${first}`, 1);
+      }
+      assert.is(next, words);
+    }
+    assert.is(visits.size, 64);
+  }
+});
+
+test.run();

@@ -1,0 +1,122 @@
+// The files of the package for browsers are small, run without anything of Node, and report errors clearly.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { createContext, runInContext } from 'node:vm';
+import { gzipSync } from 'node:zlib';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { openAny } from '../../../src/models/anywhere/all-models.ts';
+import type { Prediction } from '../../../src/models/anywhere/row-model.ts';
+import type { SystemError } from '../../../src/base/errors.ts';
+import { packageFolder } from '../../helpers/command.ts';
+
+const dist = join(packageFolder, 'build/dist');
+const customers = join(packageFolder, 'test/testdata/releases/8faefe0/customers');
+
+type Card = { readonly model: string; readonly facts: Readonly<Record<string, unknown>> };
+const cardOf = (name: string) =>
+  JSON.parse(readFileSync(join(customers, name, 'model.json'), 'utf8')) as Card;
+const weightsOf = (name: string) => readFileSync(join(customers, name, 'weights.safetensors'));
+
+const row = { age: 33, city: 'Oslo', joined: '2021-03-04', vip: 1, paid: 80.5, member: true };
+const whole = { ...row, income: 3100 };
+
+/**
+ * Bytes that a page may load, and a model that each file opens. More than half of the smallest file reads cells as
+ * people write them: dates, durations, units, decimal commas.
+ */
+const files = [
+  ['anywhere.js', 18.5 * 1024, 'neighbours'],
+  ['anywhere-nets.js', 15 * 1024, 'dnn'],
+  ['anywhere-tables.js', 14 * 1024, 'logistic'],
+] as const;
+
+for (const [name, most, saved] of files) {
+  const text = readFileSync(join(dist, name), 'utf8');
+
+  test(`${name} has at most ${most} bytes, compressed`, () => {
+    const bytes = gzipSync(text, { level: 9 }).length;
+    assert.ok(bytes <= most, `${bytes} bytes`);
+  });
+
+  test(`${name} runs where there is nothing but JavaScript and TextDecoder`, () => {
+    const script = text.replace(/export\{([\w$]+) as open\};?/, 'globalThis.open=$1;');
+    const [card, weights] = [cardOf(saved), weightsOf(saved)];
+    // Edge workers forbid `eval` and compile no WebAssembly.
+    const codeGeneration = { strings: false, wasm: false };
+    const context = createContext({ TextDecoder, card, weights, whole }, { codeGeneration });
+    runInContext(
+      `delete globalThis.WebAssembly; delete globalThis.SharedArrayBuffer; ${script}`,
+      context,
+    );
+    const found = runInContext('open(card, weights).predict(whole)', context) as Prediction;
+    assert.is(found, openAny(card, weights).predict(whole));
+  });
+}
+
+function refused(body: () => unknown): string {
+  try {
+    body();
+  } catch (error) {
+    return `${(error as SystemError).code} ${(error as Error).message}`;
+  }
+  return 'nothing';
+}
+
+test('a file that is no model, or is cut off, is ERR_CHECKPOINT', () => {
+  const [card, weights] = [cardOf('logistic'), weightsOf('logistic')];
+  const wrong: readonly (readonly [unknown, unknown, RegExp])[] = [
+    [undefined, weights, /^ERR_CHECKPOINT the card must be what model.json/],
+    [{}, weights, /^ERR_CHECKPOINT the card must be/],
+    [JSON.stringify(card), weights, /^ERR_CHECKPOINT the card must be/],
+    [card, undefined, /^ERR_CHECKPOINT the weights: header longer than file/],
+    [card, new ArrayBuffer(0), /^ERR_CHECKPOINT the weights: header longer than file/],
+    [card, new TextEncoder().encode('<!doctype html>'), /^ERR_CHECKPOINT the weights: /],
+    [card, weights.subarray(0, 40), /^ERR_CHECKPOINT the weights: header longer than file/],
+    [card, weights.subarray(0, -4), /^ERR_CHECKPOINT the weights: tensor "\w+" must/],
+    [card, weightsOf('random-forest'), /^ERR_CHECKPOINT the card and the weights are not of one/],
+    [cardOf('random-forest'), weights, /^ERR_CHECKPOINT the card and the weights are not of one/],
+    [cardOf('dnn'), weights, /^ERR_CHECKPOINT the card and the weights are not of one/],
+  ];
+  for (const [given, bytes, words] of wrong) {
+    assert.match(
+      refused(() => openAny(given as object, bytes as ArrayBuffer)),
+      words,
+    );
+  }
+});
+
+test('a model of a program of your own, and one with layers of your own, need the library', () => {
+  const [card, weights] = [cardOf('logistic'), weightsOf('logistic')];
+  const own = { ...card, facts: { ...card.facts, program: 'ridge.mjs' } };
+  assert.match(
+    refused(() => openAny(own, weights)),
+    /^ERR_CONFIG .* use .* perpetuum predict/,
+  );
+  const net = cardOf('dnn');
+  const layers = { ...net, facts: { ...net.facts, layers: '4, own swish', kernels: 'data:,' } };
+  assert.match(
+    refused(() => openAny(layers, weightsOf('dnn'))),
+    /^ERR_CONFIG layers of your own/,
+  );
+});
+
+test('a row that lacks a column is refused by its name', () => {
+  const model = openAny(cardOf('logistic'), weightsOf('logistic'));
+  assert.is(model.predict(whole), 'no');
+  assert.match(
+    refused(() => model.predict(row)),
+    /^ERR_CONFIG the row must have "income"/,
+  );
+  assert.match(
+    refused(() => model.probabilities([1, 2])),
+    /^ERR_CONFIG the row must be an object, or a list of \d+ numbers, got \[ 1, 2 \]$/,
+  );
+  const large = { ...whole, income: 1e39 };
+  assert.match(
+    refused(() => model.predict(large)),
+    /^ERR_DATA row.income is beyond the range/,
+  );
+});
+
+test.run();

@@ -1,0 +1,247 @@
+// The page of `perpetuum predict MODELDIR --page FILE`: tables as people save them, predictions with their reasons, and
+// the page itself in a browser, where there is one.
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { gzipSync } from 'node:zlib';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { openAny } from '../../../src/models/anywhere/all-models.ts';
+import {
+  answerNames,
+  csvOf,
+  lateIn,
+  predictRow,
+  reasonsOf,
+  rowOf,
+  tableIn,
+  unknownIn,
+} from '../../../src/models/anywhere/page/predictions.ts';
+import { cellsOf, readLines } from '../../../src/models/anywhere/page/separated.ts';
+import type { Schema } from '../../../src/engine/dataset/schema.ts';
+import { workbookOf } from '../../helpers/archives.ts';
+import { findBrowser, withBrowser } from '../../helpers/browser.ts';
+import { packageFolder, perpetuum } from '../../helpers/command.ts';
+import { all } from '../../helpers/long.ts';
+import { answerTo } from '../../helpers/transcript.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'perpetuum-page-'));
+test.before(async () => {
+  process.chdir(folder);
+  cpSync(join(packageFolder, 'examples/data/customers.csv'), 'customers.csv');
+  await answerTo('$ perpetuum train logistic customers.csv --label churned --out churn');
+});
+test.after(() => {
+  // Windows removes no folder that a process is in.
+  process.chdir(packageFolder);
+  rmSync(folder, { recursive: true });
+});
+
+test('page: cells with quotes, delimiters and line breaks', () => {
+  assert.equal(cellsOf('a,"b ""c"", d"\r\n"1\n2",\r\n\n3,4', ','), [
+    ['a', 'b "c", d'],
+    ['1\n2', ''],
+    ['3', '4'],
+  ]);
+  assert.equal(cellsOf('a;"no end', ';'), [['a', 'no end']]);
+});
+
+const columns = ['plan', 'months'];
+const bytesOf = (text: string, encoding: BufferEncoding = 'utf8') =>
+  new Uint8Array(Buffer.from(text, encoding));
+const cell = (text: string) => `<c t="inlineStr"><is><t>${text}</t></is></c>`;
+const files: Readonly<Record<string, Uint8Array>> = {
+  'a text that begins like a workbook': bytesOf('PK 7\n\nplan;months\nfrée;2\n'),
+  'semicolons, with a title': bytesOf('Our customers\n\nplan;months\nfrée;2\n'),
+  'UTF-16 with tabs': bytesOf('\ufeffplan\tmonths\nfrée\t2\n', 'utf16le'),
+  'UTF-16, big-endian': bytesOf('\ufeffplan\tmonths\nfrée\t2\n', 'utf16le').map(
+    (_, at, all) => all[at ^ 1]!,
+  ),
+  'the code page of Windows': bytesOf('plan,months\r\nfrée,2\r\n', 'latin1'),
+  'the Macintosh': bytesOf('plan,months\rfrée,2\r'),
+  'other capitals and signs': bytesOf('PLAN,Months \nfrée,2\n'),
+  JSON: bytesOf('[{"plan": "frée", "months": 2}]'),
+  gzip: gzipSync('plan,months\nfrée,2\n'),
+  'JSON lines': bytesOf('{"plan": "frée", "months": 2}\n'),
+  'an answer of a web service': bytesOf('{"count": 1, "rows": [{"plan": "frée", "months": 2}]}'),
+  'a workbook': workbookOf({
+    Sheet: [
+      `<row>${cell('plan')}${cell('months')}</row>`,
+      `<row>${cell('frée')}<c><v>2</v></c></row>`,
+    ].join(''),
+  }),
+};
+for (const [name, bytes] of Object.entries(files)) {
+  test(`page: a table in ${name}`, async () => {
+    const table = tableIn(await readLines({ name: 'table', bytes }, new Set(columns)), columns);
+    assert.equal(table, { names: columns, rows: [['frée', '2']] });
+  });
+}
+
+test('page: totals below a table are no rows', () => {
+  const rows = Array.from({ length: 5 }, (_, i) => ['free', `${i + 1}`]);
+  const lines = [columns, ...rows, ['Summe', '15']];
+  assert.equal(tableIn(lines, columns).rows, rows);
+});
+
+test('page: a table that lacks a column is refused', () => {
+  const wrong = () => tableIn([['plan', 'age']], columns);
+  assert.throws(wrong, /lacks the column "months"\. It has "plan", "age"/);
+});
+
+test('page: categories that the model does not know are told', () => {
+  const { facts } = JSON.parse(readFileSync('churn/model.json', 'utf8')) as {
+    facts: { schema: Schema };
+  };
+  const rows = ['free', 'FREE', 'FREE', '', 'gold'].map((plan) => [plan]);
+  assert.equal(unknownIn({ names: ['plan'], rows }, facts.schema), [
+    { column: 'plan', cell: 'FREE', rows: 2 },
+    { column: 'plan', cell: 'gold', rows: 1 },
+  ]);
+});
+
+test('page: dates that the model does not know yet are told', () => {
+  const feature = { kind: 'date', name: 'last order', at: 0, to: 0, last: 20_361 } as const;
+  const facts = { named: true, fields: 1, features: [feature], leftOut: [], label: null } as const;
+  const schema = { ...facts, decimal: ',', dayFirst: true } as const;
+  const late = (cell: string) => lateIn({ names: ['last order'], rows: [[''], [cell]] }, schema);
+  assert.equal(late('30.09.2025'), []);
+  assert.equal(late('01.10.2025'), [{ column: 'last order', last: '2025-09-30' }]);
+});
+
+test('page: predictions, what decided them, and a file for spreadsheets', () => {
+  const card = JSON.parse(readFileSync('churn/model.json', 'utf8')) as object;
+  const model = openAny(card, readFileSync('churn/weights.safetensors'));
+  const table = {
+    names: ['=id', 'plan', 'months', 'tickets', 'last_login_days'],
+    rows: [['=1+1', 'free', '2', '3', '40']],
+  };
+  const row = rowOf(table, table.rows[0]!);
+  const asked = { model, wanted: 1 };
+  const said = predictRow(asked, row);
+  assert.is(said.text, 'yes');
+  const [first] = reasonsOf(asked, row, table.names);
+  assert.is(first?.column, 'last_login_days');
+  const without = model.probabilities({ ...row, last_login_days: null })[1]!;
+  assert.ok(Math.abs(first!.effect - (said.chance! - without)) < 1e-9);
+  const heads = answerNames(table, asked, 'churned');
+  const how = { heads, order: [0], decimal: ['.', '.'] } as const;
+  const [head, line] = csvOf(table, [said], how).split('\r\n');
+  assert.is(head, "'=id,plan,months,tickets,last_login_days,churned,chance of yes");
+  assert.match(line ?? '', /^'=1\+1,free,2,3,40,yes,0\.\d+$/);
+  const cells = {
+    names: ['plz', 'price', 'from', 'note'],
+    rows: [['01067', '2.5', '1.2.24', 'a;b']],
+  };
+  const german = csvOf(cells, [said], { ...how, decimal: ['.', ','] }).split('\r\n');
+  assert.match(german[1]!, /^01067;2,5;1\.2\.24;"a;b";yes;0,\d+$/);
+  assert.is(predictRow(asked, { plan: 'free' }).isWrong, true);
+  // The chance is that of the class that one asks about, whatever is predicted.
+  const loyal = { ...row, months: '50', last_login_days: '1', tickets: '0' };
+  assert.is(predictRow(asked, loyal).text, 'no');
+  assert.is(predictRow(asked, loyal).chance, model.probabilities(loyal)[1]);
+  assert.is(predictRow({ model, wanted: -1 }, loyal).chance, model.probabilities(loyal)[0]);
+  const known = { ...table, names: [...table.names, 'churned'] };
+  assert.equal(answerNames(known, asked, 'churned'), ['churned (predicted)', 'chance of yes']);
+});
+
+test('page: the ends of an interval are saved beside the prediction', async () => {
+  await answerTo('$ perpetuum train lasso customers.csv --label months --interval 90 --out stay');
+  const card = JSON.parse(readFileSync('stay/model.json', 'utf8')) as object;
+  const asked = { model: openAny(card, readFileSync('stay/weights.safetensors')), wanted: -1 };
+  const table = {
+    names: ['plan', 'tickets', 'last_login_days', 'churned'],
+    rows: [['free', '3', '40', 'yes']],
+  };
+  const said = predictRow(asked, rowOf(table, table.rows[0]!));
+  const how = {
+    heads: answerNames(table, asked, 'months'),
+    order: [0],
+    decimal: ['.', '.'],
+  } as const;
+  const [head = '', line = ''] = csvOf(table, [said], how).split('\r\n');
+  assert.match(head, /,months,months low,months high$/);
+  const [value = 0, low = 0, high = 0] = line.replaceAll("'", '').split(',').slice(-3).map(Number);
+  assert.ok(low < value && value < high, line);
+});
+
+test('predict says where a spreadsheet would not open its file as expected', async () => {
+  const lines = Array.from({ length: 20 }, (_, i) => `${i},5;${2 * i},25`);
+  writeFileSync('german.csv', `size;price\n${lines.join('\n')}\n`);
+  await answerTo('$ perpetuum train lasso german.csv --out german');
+  const warningFor = async (line: string) =>
+    (await perpetuum(['predict', ...line.split(' ')], folder)).err;
+  assert.match(await warningFor('german german.csv --as csv --out all.csv'), 'with semicolons');
+  assert.match(
+    await warningFor('churn customers.csv --out all.xlsx'),
+    'plain text, not a workbook',
+  );
+  assert.not.match(await warningFor('churn customers.csv --as csv --out all.csv'), 'will have');
+});
+
+test('page: a model that has rows of its training data is written only with --yes', async () => {
+  await answerTo('$ perpetuum train neighbours customers.csv --label churned --out near');
+  const { code, err } = await perpetuum([
+    'predict',
+    join(folder, 'near'),
+    '--page',
+    join(folder, 'near.html'),
+  ]);
+  assert.is(code, 2);
+  assert.match(err, /has rows of its training data in it/);
+  await answerTo('$ perpetuum predict near --page near.html --yes');
+  assert.match(readFileSync('near.html', 'utf8'), 'This file holds rows of the data');
+});
+
+test('page: it names nothing of this computer', async () => {
+  await answerTo('$ perpetuum predict churn --page churn.html');
+  const page = readFileSync('churn.html', 'utf8');
+  assert.not.match(page, 'customers.csv');
+  assert.match(page, "default-src 'none'");
+});
+
+const browser = all ? findBrowser() : undefined;
+if (browser !== undefined) {
+  test('page: a browser predicts pasted cells, without a request', async () => {
+    await answerTo('$ perpetuum predict churn --page churn.html');
+    writeFileSync('rows.txt', '');
+    await withBrowser(
+      browser,
+      async ({ open: show, ask, until, barriers, requests, complaints }) => {
+        await show(pathToFileURL(join(folder, 'churn.html')).href, { width: 390, height: 800 });
+        const rows =
+          'plan\\tmonths\\ttickets\\tlast_login_days\\nfree\\t2\\t3\\t40\\npro\\t50\\t0\\t1';
+        await ask(`(() => {
+        const clipboardData = new DataTransfer();
+        clipboardData.setData('text', '${rows}');
+        document.dispatchEvent(new ClipboardEvent('paste', { clipboardData }));
+      })()`);
+        await until("document.querySelectorAll('tbody tr').length === 2");
+        assert.match(
+          await ask<string>("document.getElementById('said').textContent"),
+          /^2 rows: 1 /,
+        );
+        const plans = () =>
+          ask<string[]>(
+            `[...document.querySelectorAll('tbody tr')].map((row) => row.cells[4].textContent)`,
+          );
+        const press = (name: string) =>
+          ask(
+            `[...document.querySelectorAll('th button')].find((one) => one.textContent === '${name}').click()`,
+          );
+        assert.equal(await plans(), ['free', 'pro'], 'the likeliest to leave is first');
+        await press('months');
+        assert.equal(await plans(), ['pro', 'free'], 'the largest number is first');
+        await press('plan');
+        assert.equal(await plans(), ['free', 'pro'], 'texts begin with A');
+        await press('plan');
+        assert.equal(await plans(), ['pro', 'free']);
+        assert.equal(await barriers(), []);
+        assert.equal([complaints, requests.length], [[], 1]);
+      },
+    );
+  });
+}
+
+test.run();

@@ -1,0 +1,248 @@
+// Exported models in the programs that read them: XGBoost and ONNX Runtime predict what the model does, for a table with
+// categories, missing cells and times of day, and for one whose column and label are far from 0.
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createPrng } from '../../../src/base/prng.ts';
+import type { Schema } from '../../../src/engine/dataset/schema.ts';
+import * as P from '../../../src/index.ts';
+import { readMessage } from '../../../src/models/interop/onnx/protobuf.ts';
+import { longTest } from '../../helpers/long.ts';
+import { runOnnx, type Cells } from '../../helpers/onnx-runtimes.ts';
+import { findPython, predictInXgboost } from '../../helpers/xgboost.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'perpetuum-exports-'));
+test.after(async () => {
+  rmSync(folder, { recursive: true });
+  await P.close();
+});
+
+type Row = {
+  readonly size: number | null;
+  readonly city: string | null;
+  readonly sold: string | null;
+  readonly listed: string;
+};
+
+const DAY_MS = 86_400_000;
+const cities = Array.from({ length: 12 }, (_, i) => `city${String.fromCharCode(97 + i)}`);
+
+/** Sizes are even, so that XGBoost's float32 holds them near 3e7, too. Half of the times end an hour. */
+function makeTable(columnOffset: number, labelOffset: number) {
+  const { below, uniform } = createPrng(11);
+  const scores: number[] = [];
+  const rows = Array.from({ length: 600 }, (_, i): Row => {
+    const [size, city, day, hour] = [2 * below(50), below(12), 18_000 + below(300), below(24)];
+    const minute = i % 2 === 0 ? 58 + below(2) : below(58);
+    const sold = new Date(day * DAY_MS + (hour * 60 + minute) * 60_000);
+    const age = 1 + below(20);
+    scores.push(
+      size / 25 + ((city * 7) % 5) + 3 * (hour % 2) + (sold.getUTCDay() % 2) + age / 10 + uniform(),
+    );
+    return {
+      size: i % 11 === 0 ? null : columnOffset + size,
+      city: i % 13 === 0 ? null : cities[city]!,
+      listed: new Date((day - age) * DAY_MS).toISOString().slice(0, 10),
+      sold: i % 17 === 0 ? null : sold.toISOString().slice(0, 16),
+    };
+  });
+  return {
+    rows,
+    two: scores.map((score) => (score > 7.5 ? 'yes' : 'no')),
+    three: scores.map((score) => (score < 6 ? 'a' : score < 9 ? 'b' : 'c')),
+    amounts: scores,
+    numbers: scores.map((score) => labelOffset + score),
+  };
+}
+type Table = ReturnType<typeof makeTable>;
+const tables = { plain: makeTable(0, 0), offsets: makeTable(3e7, 1e6) };
+
+type Fitted = {
+  save(directory: string): Promise<void>;
+  predict(rows: never): Promise<ArrayLike<unknown>>;
+  predictProbabilities?(rows: never): Promise<readonly ArrayLike<number>[]>;
+};
+type Fits = Readonly<Record<string, (table: Table) => Promise<Fitted>>>;
+
+const one = { threads: 1 } as const;
+const [few, scaled] = [
+  { ...one, trees: 15 },
+  { ...one, standardize: true },
+];
+const forXgboost: Fits = {
+  'boosting, two classes': ({ rows, two }) => new P.Boosting(few).fit(rows, two),
+  'boosting, three classes': ({ rows, three }) => new P.Boosting(few).fit(rows, three),
+  'boosting, numbers': ({ rows, numbers }) => new P.BoostingRegressor(few).fit(rows, numbers),
+  'boosting, huber': ({ rows, numbers }) =>
+    new P.BoostingRegressor({ ...few, loss: 'huber' }).fit(rows, numbers),
+  'boosting, poisson': ({ rows, amounts }) =>
+    new P.BoostingRegressor({ ...few, loss: 'poisson' }).fit(rows, amounts),
+  'forest, numbers': ({ rows, numbers }) => new P.RandomForestRegressor(few).fit(rows, numbers),
+};
+const forOnnx: Fits = {
+  ...forXgboost,
+  'forest, two classes': ({ rows, two }) => new P.RandomForest(few).fit(rows, two),
+  'forest, three classes': ({ rows, three }) => new P.RandomForest(few).fit(rows, three),
+  lasso: ({ rows, numbers }) => new P.Lasso(scaled).fit(rows, numbers),
+  'elastic-net, huber': ({ rows, numbers }) =>
+    new P.ElasticNet({ ...scaled, loss: 'huber' }).fit(rows, numbers),
+  'elastic-net, gamma': ({ rows, amounts }) =>
+    new P.ElasticNet({ ...scaled, loss: 'gamma' }).fit(rows, amounts),
+  svr: ({ rows, numbers }) => new P.Svr(scaled).fit(rows, numbers),
+  logistic: ({ rows, two }) => new P.Logistic(scaled).fit(rows, two),
+  mlr: ({ rows, three }) => new P.Mlr(scaled).fit(rows, three),
+  svm: ({ rows, three }) => new P.Svm({ ...scaled, calibrationFolds: 3 }).fit(rows, three),
+  'svm with a kernel': ({ rows, two }) =>
+    new P.Svm({ ...scaled, kernel: 'rbf', landmarks: 30, calibrationFolds: 3 }).fit(rows, two),
+  kmeans: ({ rows }) => new P.Kmeans({ ...scaled, clusters: 5 }).fit(rows),
+  'dnn, classes': ({ rows, three }) =>
+    new P.Dnn({ ...one, layers: '8', passes: 5 }).fit(rows, three),
+  'dnn, numbers': ({ rows, numbers }) =>
+    new P.DnnRegressor({ ...one, layers: '8', passes: 5 }).fit(rows, numbers),
+};
+
+let count = 0;
+/** Saves and converts a model. Returns the file, and the model's facts. */
+async function exportModel(model: Fitted, extension: string) {
+  const saved = join(folder, `model${count++}`);
+  await model.save(saved);
+  await P.convert(saved, `${saved}.${extension}`);
+  const { facts } = JSON.parse(readFileSync(join(saved, 'model.json'), 'utf8')) as {
+    facts: { schema: Schema; columnNames: string[]; classes: string[] };
+  };
+  return { file: `${saved}.${extension}`, ...facts };
+}
+
+const daysIn = (date: string | null) =>
+  date === null ? NaN : Date.parse(`${date.padEnd(16, 'T00:00')}Z`) / DAY_MS;
+
+/** The features of a row by name, as trees take them: NaN is missing, and a category is its index. */
+function codeRow({ size, city, sold, listed }: Row, { features }: Schema): Record<string, number> {
+  const { categories = [] } = features.find(({ name }) => name === 'city') as {
+    categories?: readonly string[];
+  };
+  const parts = Object.entries({ sold, listed }).flatMap(([name, text]) => {
+    const date = new Date(Math.round(daysIn(text) * DAY_MS));
+    return [
+      [name, daysIn(text)],
+      [`weekday of ${name}`, (date.getUTCDay() + 6) % 7],
+      [`month of ${name}`, date.getUTCMonth()],
+      [`hour of ${name}`, date.getUTCHours()],
+    ] as const;
+  });
+  return {
+    size: size ?? NaN,
+    city: city === null ? NaN : categories.indexOf(city),
+    'days from listed to sold': daysIn(sold) - daysIn(listed),
+    ...Object.fromEntries(parts),
+  };
+}
+
+/** The columns of a row as networks take them: categories are one-hot, and missing numbers are filled in. */
+function encodeRow(row: Row, schema: Schema, width: number): number[] {
+  const [coded, columns] = [codeRow(row, schema), new Array<number>(width).fill(0)];
+  for (const feature of schema.features) {
+    const value = coded[feature.name]!;
+    const isMissing = Number.isNaN(value);
+    if (isMissing && feature.missing !== undefined) columns[feature.missing] = 1;
+    if (feature.kind === 'category' && !isMissing) columns[feature.to + value] = 1;
+    if ('mean' in feature)
+      columns[feature.to] = isMissing ? feature.mean + Number(feature.offset ?? 0) : value;
+  }
+  return columns;
+}
+
+/** The inputs of an ONNX file, in the types that it declares. */
+function makeInputs(file: Uint8Array, rows: readonly Row[], encode: (row: Row) => number[]) {
+  const inputs = readMessage(file)
+    .messages(7)[0]!
+    .messages(11)
+    .map((input): [string, Cells] => {
+      const name = input.texts(1)[0]!;
+      if (name === 'city') return [name, [rows.map(({ city }) => city ?? ''), rows.length, 1]];
+      const cells = rows.flatMap((row) => {
+        if (name === 'columns') return encode(row);
+        return name === 'size' ? (row.size ?? NaN) : daysIn(row[name as 'sold' | 'listed']);
+      });
+      const isDouble = input.messages(2)[0]!.messages(1)[0]!.integers(1)[0] === 11;
+      return [
+        name,
+        [
+          new (isDouble ? Float64Array : Float32Array)(cells),
+          rows.length,
+          cells.length / rows.length,
+        ],
+      ];
+    });
+  return Object.fromEntries(inputs);
+}
+
+/** `slack`: float32 sums of terms of up to some hundreds, such as a weight times a date, by default. */
+function assertNear(
+  got: readonly unknown[],
+  want: readonly unknown[],
+  label: string,
+  slack = 1e-3,
+) {
+  assert.is(got.length, want.length, label);
+  const wrong = want.flatMap((x, i) =>
+    Math.abs(Number(x) - Number(got[i])) <= slack ? [] : [`${String(got[i])}, not ${String(x)}`],
+  );
+  assert.is(wrong.length, 0, `${label}: ${wrong.length} of ${want.length} differ: ${wrong[0]}`);
+}
+
+/** Probabilities of the classes, or else the predicted number, for each row. */
+async function predictOutputs(model: Fitted, rows: readonly Row[], classes: readonly string[]) {
+  if (classes.length === 0)
+    return Array.from(await model.predict(rows as never), (x) => [Number(x)]);
+  return (await model.predictProbabilities!(rows as never)).map((shares) => Array.from(shares));
+}
+
+for (const [kind, table] of Object.entries(tables)) {
+  for (const [name, fit] of Object.entries(forOnnx)) {
+    longTest(`exports: ONNX Runtime predicts what ${name} does (${kind})`, async () => {
+      const model = await fit(table);
+      const { file, schema, columnNames, classes } = await exportModel(model, 'onnx');
+      const bytes = readFileSync(file);
+      const inputs = makeInputs(bytes, table.rows, (row) =>
+        encodeRow(row, schema, columnNames.length),
+      );
+      const { probabilities, prediction, label } = await runOnnx(bytes, inputs);
+      const want = await predictOutputs(model, table.rows, classes);
+      assertNear(probabilities ?? prediction ?? label!, want.flat(), name);
+    });
+  }
+}
+
+longTest('exports: XGBoost predicts what boosting and forests do', async () => {
+  const python = findPython(folder);
+  if (python === undefined) {
+    process.stdout.write('SKIPPED XGBoost: set XGBOOST_PYTHON, or put micromamba on PATH\n');
+    return;
+  }
+  const jobs = [];
+  for (const [kind, table] of Object.entries(tables)) {
+    for (const [name, fit] of Object.entries(forXgboost)) {
+      const model = await fit(table);
+      const { file, schema, classes } = await exportModel(model, 'json');
+      const outputs = await predictOutputs(model, table.rows, classes);
+      // For two classes XGBoost returns the probability of the second.
+      const want = outputs.flatMap((row) => (classes.length === 2 ? row.slice(1) : row));
+      jobs.push({
+        file,
+        rows: table.rows.map((row) => codeRow(row, schema)),
+        want,
+        label: `${name} (${kind})`,
+      });
+    }
+  }
+  const outputs = predictInXgboost(python, jobs);
+  jobs.forEach(({ want, label }, i) => {
+    // XGBoost's predictions are float32.
+    assertNear(outputs[i]!.flat(), want, label, 1e-4 + 2 ** -23 * Math.max(...want));
+  });
+});
+
+test.run();

@@ -1,0 +1,67 @@
+// The page of an evaluated model in a real browser: it fits any screen, is accessible, and shows the selected
+// class.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { classCurves } from '../../../src/models/metrics/curves.ts';
+import { judgedPage } from '../../../src/models/metrics/page/html.ts';
+import { findBrowser, withBrowser } from '../../helpers/browser.ts';
+import { all } from '../../helpers/long.ts';
+import { judgeClasses } from '../../helpers/judge-classes.ts';
+
+const classes = ['small', 'medium', 'large'];
+const truth = Int32Array.from({ length: 90 }, (_, row) => row % 3);
+const probabilities = Float32Array.from({ length: 270 }, (_, at) => {
+  const [row, one] = [Math.floor(at / 3), at % 3];
+  return one === (row % 7 === 0 ? (row + 1) % 3 : row % 3) ? 0.6 : 0.2;
+});
+const best = truth.map((label, row) => (row % 7 === 0 ? (label + 1) % 3 : label));
+
+test('page of a judged model: every class has its curves, one is shown', () => {
+  const judged = { classes, truth, best, probabilities };
+  const report = judgeClasses(judged)!;
+  const page = judgedPage({ about: 'a', report, curves: classCurves(judged, report) });
+  assert.is(page.match(/class="curves"/g)?.length, 3);
+  assert.is(page.match(/class="curves"[^>]* hidden/g)?.length, 2);
+});
+
+const browser = all ? findBrowser() : undefined;
+if (browser === undefined) {
+  process.stdout.write('SKIPPED the page of a judged model in a browser: npm run test:all\n');
+} else {
+  test('in a browser: no barrier on any screen, and the chosen class is shown', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'perpetuum-judged-'));
+    try {
+      const file = join(folder, 'report.html');
+      const judged = { classes, truth, best, probabilities };
+      const report = judgeClasses(judged)!;
+      const curves = classCurves(judged, report);
+      writeFileSync(file, judgedPage({ about: 'a', command: 'perpetuum b', report, curves }));
+      await withBrowser(browser, async (tab) => {
+        for (const [width, dark] of [
+          [360, false],
+          [1280, true],
+          [2560, false],
+        ] as const) {
+          await tab.open(pathToFileURL(file).href, { width, height: 800, dark });
+          assert.is(await tab.ask('document.documentElement.scrollWidth'), width);
+          assert.equal(await tab.barriers(), [], `${width} px, dark: ${dark}`);
+        }
+        const shown =
+          '[...document.querySelectorAll(".curves:not([hidden])")].map((one) => one.id)';
+        assert.equal(await tab.ask(shown), ['class-0']);
+        await tab.ask('document.querySelector("select").focus()');
+        await tab.press('ArrowDown');
+        await tab.until(`${shown}.join() === "class-1"`);
+        assert.equal(tab.complaints, []);
+      });
+    } finally {
+      rmSync(folder, { recursive: true, force: true });
+    }
+  });
+}
+
+test.run();

@@ -1,0 +1,259 @@
+// The server of the page: accepted requests, clients that come late or do not read, and the end of a run.
+import { once } from 'node:events';
+import { get, request, type IncomingMessage, type ServerResponse } from 'node:http';
+import { connect } from 'node:net';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { limits } from '../../../src/base/limits.ts';
+import type { LogLine } from '../../../src/tools/dashboard/log-line.ts';
+import { Backlog, Pending } from '../../../src/tools/dashboard/serve/backlog.ts';
+import { openDashboard, type Dashboard } from '../../../src/tools/dashboard/serve/dashboard.ts';
+import { openSite, readRequest } from '../../../src/tools/dashboard/serve/loopback.ts';
+import { endOf, linesOf } from '../../helpers/watched.ts';
+
+const lines = linesOf({ clockMs: [50, 80], staleness: 1, clocks: 50 });
+const last = endOf(lines);
+
+async function withDashboard(body: (dashboard: Dashboard) => Promise<void>): Promise<void> {
+  const dashboard = await openDashboard({ port: 0, name: 'mlr' });
+  try {
+    await body(dashboard);
+  } finally {
+    await dashboard.end?.();
+  }
+}
+
+const ask = async (url: string, method = 'GET'): Promise<IncomingMessage> => {
+  const [response] = (await once(request(url, { method }).end(), 'response')) as [IncomingMessage];
+  return response.resume();
+};
+
+/** A client of the events: those received so far, and its end. */
+function listen(address: string) {
+  const got: LogLine[] = [];
+  let news = (): void => undefined;
+  let over = false;
+  get(`${address}/events`, (response) => {
+    let rest = '';
+    response.setEncoding('utf8');
+    response.on('data', (text: string) => {
+      const messages = (rest + text).split('\n\n');
+      rest = messages.pop() ?? '';
+      for (const one of messages) {
+        got.push(...(JSON.parse(one.replace(/^(retry: \d+\n)?data: /, '')) as LogLine[]));
+      }
+      news();
+    });
+    response.on('end', () => {
+      over = true;
+      news();
+    });
+  });
+  const until = async (isSo: () => boolean) => {
+    while (!isSo()) await new Promise<void>((resolve) => (news = resolve));
+  };
+  return { got, until, ended: () => until(() => over) };
+}
+
+test('the address needs its token, a name of this computer, and GET', () => {
+  const token = 'aBcD';
+  const asked = (url: string, host = '127.0.0.1:80', method = 'GET') => {
+    const found = readRequest({ method, url, host }, token);
+    return typeof found === 'string' ? found : found.status;
+  };
+  assert.is(asked('/aBcD'), '');
+  assert.is(asked('/aBcD/events?x=1', 'localhost:9000'), 'events');
+  assert.is(asked('/aBcD/events', '[::1]:9000'), 'events');
+  for (const url of ['/', '/events', '/abcd', '/aBcD1/events', '//aBcD', '']) {
+    assert.is(asked(url), 404, url);
+  }
+  for (const host of ['evil.example', 'localhost.evil.example', '127.0.0.1.evil.example', '']) {
+    assert.is(asked('/aBcD', host), 403, host);
+  }
+  assert.is(asked('/aBcD', '127.0.0.1:80', 'POST'), 405);
+});
+
+test('the page comes from its whole address alone, and may ask nobody else', () =>
+  withDashboard(async ({ address }) => {
+    const page = await ask(address);
+    assert.is(page.statusCode, 200);
+    assert.is(page.headers['referrer-policy'], 'no-referrer');
+    const { origin } = new URL(address);
+    assert.is((await ask(`${origin}/`)).statusCode, 404);
+    assert.is((await ask(`${origin}/events`)).statusCode, 404);
+    assert.is((await ask(`${address}/nothing`)).statusCode, 404);
+    assert.is((await ask(address, 'POST')).statusCode, 405);
+  }));
+
+test('no request ends the run', () =>
+  withDashboard(async ({ address }) => {
+    for (const path of ['__proto__', 'constructor', 'toString', 'hasOwnProperty', '%00', 'a/b']) {
+      assert.is((await ask(`${address}/${path}`)).statusCode, 404, path);
+    }
+    assert.is((await ask(address)).statusCode, 200);
+  }));
+
+test('an answer that fails ends its own request', async () => {
+  const site = await openSite(
+    0,
+    new Map<string, (response: ServerResponse) => void | Promise<void>>([
+      ['', (response) => void response.end('here')],
+      ['throws', () => assert.unreachable()],
+      ['rejects', () => Promise.reject(new Error('no'))],
+      [
+        'breaks',
+        async (response) => {
+          response.writeHead(200).write('half');
+          return Promise.reject(new Error('no'));
+        },
+      ],
+    ]),
+  );
+  try {
+    assert.is((await ask(`${site.address}/throws`)).statusCode, 500);
+    assert.is((await ask(`${site.address}/rejects`)).statusCode, 500);
+    const text = await fetch(`${site.address}/breaks`)
+      .then((response) => response.text())
+      .catch(() => 'cut');
+    assert.is(text, 'cut');
+    assert.is((await ask(site.address)).statusCode, 200);
+  } finally {
+    site.close();
+  }
+});
+
+/** Sends `text` as it is. @returns all that came back until the connection was closed */
+async function sent(address: string, text: string): Promise<string> {
+  const { hostname, port } = new URL(address);
+  const socket = connect(Number(port), hostname);
+  let answer = '';
+  socket.on('error', () => undefined);
+  socket.on('data', (piece) => (answer += piece.toString('latin1')));
+  const closed = once(socket, 'close');
+  socket.write(text);
+  await closed;
+  return answer;
+}
+
+/** Asks for more than a system keeps for who does not read, until the server gives up. */
+async function unread(): Promise<void> {
+  let given = (): void => undefined;
+  const closed = new Promise<void>((resolve) => (given = resolve));
+  const send = (response: ServerResponse) => {
+    response.on('close', given).end(Buffer.alloc(40_000_000));
+  };
+  const site = await openSite(0, new Map([['', send]]));
+  const { hostname, port, pathname } = new URL(site.address);
+  const deaf = connect(Number(port), hostname).pause();
+  deaf.on('error', () => undefined);
+  deaf.write(`GET ${pathname} HTTP/1.1\r\nHost: localhost\r\n\r\n`);
+  await closed;
+  deaf.destroy();
+  site.close();
+}
+
+test('connections that do not finish what they ask are closed, also many at once', () =>
+  withDashboard(async ({ address }) => {
+    const { pathname } = new URL(address);
+    const head = (method: string, more = '') =>
+      `${method} ${pathname} HTTP/1.1\r\nHost: localhost\r\n${more}`;
+    const websocket = 'Connection: Upgrade\r\nUpgrade: websocket\r\n\r\n\x81\xff';
+    const closing = 'Connection: close\r\n\r\n';
+    const ended = [
+      sent(address, `GET / HTTP/1.1\r\nHost: localhost\r\nX: ${'x'.repeat(100_000)}\r\n\r\n`),
+      sent(address, 'no request\r\n\r\n'),
+      ...['BREW', 'CONNECT', 'PATCH'].map((method) => sent(address, head(method, closing))),
+      sent(address, head('GET', websocket)),
+    ];
+    await Promise.all(ended);
+    const began = performance.now();
+    const half = Array.from({ length: limits.pageConnectionsMax }, (_, i) => {
+      if (i === 0) return '';
+      return i % 2 === 0 ? head('GET') : head('POST', 'Content-Length: 100\r\n\r\nslow');
+    });
+    await Promise.all([unread(), ...half.map((text) => sent(address, text))]);
+    const tookMs = performance.now() - began;
+    // Node by itself looks for them every 30 s.
+    assert.ok(tookMs < 4 * limits.pageRequestMs, `closed after ${tookMs} ms`);
+    assert.is((await ask(address)).statusCode, 200);
+  }));
+
+test('events: a late client gets the past events, then the new ones, then the end', () =>
+  withDashboard(async (dashboard) => {
+    const half = lines.length >> 1;
+    for (const line of lines.slice(0, half)) dashboard.line(line);
+    const client = listen(dashboard.address);
+    await client.until(() => client.got.length > 0);
+    assert.equal(client.got, lines.slice(0, half));
+    for (const line of [...lines.slice(half), last]) dashboard.line(line);
+    await dashboard.end?.();
+    await client.ended();
+    assert.equal(client.got.at(-1), last);
+    const passes = (all: readonly LogLine[]) => all.filter(({ kind }) => kind === 'progress');
+    assert.equal(passes(client.got), passes(lines), 'no point of the curve is lost');
+  }));
+
+test('events: a client that does not read is disconnected, and delays no other', () =>
+  withDashboard(async (dashboard) => {
+    const { hostname, port, pathname } = new URL(dashboard.address);
+    const deaf = connect(Number(port), hostname);
+    deaf.on('error', () => undefined);
+    deaf.write(`GET ${pathname}/events HTTP/1.1\r\nHost: localhost\r\n\r\n`);
+    const client = listen(dashboard.address);
+    dashboard.line(lines[0]!);
+    await client.until(() => client.got.length > 0);
+    const text = 'x'.repeat(100_000);
+    const said = Math.ceil((2 * limits.pagePendingBytes) / text.length);
+    const gone = once(deaf, 'close');
+    for (let at = 1; at <= said; at++) {
+      dashboard.line({ at, rank: 0, kind: 'log', thread: 0, line: text });
+      if (at % 20 === 0) await client.until(() => client.got.at(-1)?.at === at);
+    }
+    await client.until(() => client.got.length === said + 1);
+    deaf.resume();
+    await gone;
+  }));
+
+test('a port that is taken is refused in words', () =>
+  withDashboard(async ({ address }) => {
+    const port = Number(new URL(address).port);
+    try {
+      await openDashboard({ port, name: 'mlr' });
+      assert.unreachable();
+    } catch (error) {
+      const { code, message } = error as { code: string; message: string };
+      assert.is(code, 'ERR_CONFIG');
+      assert.match(message, `port ${port} cannot be listened on: another program uses it`);
+    }
+  }));
+
+test('the backlog has a limit, and keeps the first line, all hosts, and the latest', () => {
+  const backlog = new Backlog();
+  const status = lines.filter(({ kind }) => kind === 'status');
+  const count = Math.ceil((5 * limits.pageBacklogBytes) / JSON.stringify(status[0]).length);
+  backlog.add(lines[0]!, JSON.stringify(lines[0]));
+  for (let i = 0; i < count; i++) {
+    const line = { ...status[i % 2]!, at: i };
+    backlog.add(line, JSON.stringify(line));
+  }
+  const kept = backlog.texts().map((text) => JSON.parse(text) as LogLine);
+  assert.ok(JSON.stringify(kept).length <= limits.pageBacklogBytes + 10_000);
+  assert.ok(kept.length > count / 20);
+  assert.equal(kept[0], lines[0]);
+  assert.equal(
+    kept.slice(-2).map(({ at }) => at),
+    [count - 2, count - 1],
+  );
+});
+
+test('what waits for a slow client has of each host’s status the latest', () => {
+  const pending = new Pending();
+  for (const line of lines) pending.add(line, JSON.stringify(line));
+  const waiting = pending.take().map((text) => JSON.parse(text) as LogLine);
+  const status = waiting.filter(({ kind }) => kind === 'status');
+  assert.equal(status, lines.filter(({ kind }) => kind === 'status').slice(-2));
+  assert.is(waiting.length, lines.filter(({ kind }) => kind !== 'status').length + 2);
+  assert.equal(pending.take(), []);
+});
+
+test.run();

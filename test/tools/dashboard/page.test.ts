@@ -1,0 +1,142 @@
+// The page of real runs in a real browser: it names the slow host, shows how a run ended, and is accessible.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { readLog } from '../../../src/tools/dashboard/read-log.ts';
+import { runsPage } from '../../../src/tools/dashboard/serve/html.ts';
+import { findBrowser, withBrowser, type Tab } from '../../helpers/browser.ts';
+import { built, perpetuum, withFolder } from '../../helpers/command.ts';
+import { startLaunch, type Launch } from '../../helpers/launch.ts';
+import { beginOf } from '../../helpers/watched.ts';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+
+const browser = process.env['TEST_ALL'] === undefined ? undefined : findBrowser();
+if (browser === undefined) {
+  process.stdout.write(
+    'SKIPPED the page of a run in a browser: npm run test:all, with a chromium\n',
+  );
+}
+
+const wide = { width: 1280, height: 800 };
+const digits = 'examples/data/digits.csv.gz';
+const program = [built('straggling-program.js'), digits, '--threads', '1'];
+
+const title = 'document.querySelector("h1").textContent.replaceAll("\\u00a0", " ")';
+const says = (text: string) => `${title}.includes(${JSON.stringify(text)})`;
+
+/** Two hosts, of which host 1 is slow, and their page. */
+async function watched(
+  passes: number,
+  body: (tab: Tab, run: Launch, address: string) => Promise<void>,
+): Promise<void> {
+  const words = ['launch', '--local', '2', '--dashboard', '--', 'train', ...program];
+  const run = startLaunch([...words, '--passes', String(passes)], {}, built('cli.js'));
+  try {
+    const address = /dashboard: (\S+)\n/.exec(await run.seen('\n'))![1]!;
+    await withBrowser(browser!, async (tab) => {
+      await tab.open(address, wide);
+      await body(tab, run, address);
+    });
+  } finally {
+    run.child.kill('SIGKILL');
+    await run.ended;
+  }
+}
+
+function inBrowser(name: string, body: () => Promise<void>): void {
+  if (browser !== undefined) test(`in a browser: ${name}`, body);
+}
+
+inBrowser('the slow host is named, and the end is told', () =>
+  watched(25, async (tab, run, address) => {
+    await tab.until(says('Host 1 holds host 0 back'));
+    await tab.until(says('Converging'));
+    const slow = '[...document.querySelectorAll("tr.slow th")].map((found) => found.innerText)';
+    assert.match((await tab.ask<string[]>(slow)).join(), /^host 1/);
+    await tab.until(says('Finished: objective'));
+    assert.is((await run.ended).code, 0);
+    assert.equal(tab.complaints, []);
+    const { origin } = new URL(address);
+    assert.equal(
+      tab.requests.filter((url) => !url.startsWith(`${origin}/`) && !url.startsWith('data:')),
+      [],
+    );
+  }),
+);
+
+inBrowser('a run that is killed is told from one that ended', () =>
+  watched(10_000, async (tab, run) => {
+    await tab.until(says('Converging'));
+    run.child.kill('SIGKILL');
+    await tab.until(says('Connection lost'));
+    assert.ok(await tab.ask(says('the run was killed, or cannot be reached')));
+  }),
+);
+
+inBrowser('no barrier on any screen, light or dark, for one run or several', () =>
+  withFolder(async (folder) => {
+    const log = join(folder, 'a');
+    const line = [
+      'launch',
+      '--local',
+      '2',
+      '--',
+      'train',
+      ...program,
+      '--passes',
+      '8',
+      '--log',
+      log,
+    ];
+    assert.is((await perpetuum(line)).code, 0);
+    const lines = await readLog(log);
+    const runs = ['a', 'b'].map((name) => ({ name, lines }));
+    const pages = { one: runs.slice(0, 1), several: runs };
+    await withBrowser(browser!, async (tab) => {
+      for (const [name, own] of Object.entries(pages)) {
+        const file = join(folder, `${name}.html`);
+        writeFileSync(file, runsPage({ live: false, runs: own }));
+        for (const size of [360, 1440, 3840]) {
+          for (const dark of [false, true]) {
+            await tab.open(pathToFileURL(file).href, { width: size, height: 900, dark });
+            assert.is(await tab.ask('document.documentElement.scrollWidth'), size);
+            assert.equal(await tab.barriers(), [], `${name}, ${size} px, dark: ${dark}`);
+          }
+        }
+      }
+      assert.equal(tab.complaints, []);
+    });
+  }),
+);
+
+inBrowser('charts are read by arrow keys', () =>
+  withFolder(async (folder) => {
+    const file = join(folder, 'page.html');
+    const log = join(folder, 'a');
+    assert.is((await perpetuum(['train', 'mlr', digits, '--log', log])).code, 0);
+    writeFileSync(
+      file,
+      runsPage({ live: false, runs: [{ name: 'a', lines: await readLog(log) }] }),
+    );
+    await withBrowser(browser!, async (tab) => {
+      await tab.open(pathToFileURL(file).href, wide);
+      await tab.ask('document.querySelector(".plot").focus()');
+      await tab.press('ArrowLeft');
+      await tab.until('/objective 0\\.\\d+$/.test(document.querySelector(".readout").textContent)');
+    });
+  }),
+);
+
+test('the page is one file that asks nobody else, and what runs say is no markup', () => {
+  const model = '</script><img src=x onerror="alert(1)">';
+  const lines = [{ ...beginOf({ clockMs: [1], staleness: 1, clocks: 1 }), model }];
+  const page = runsPage({ live: false, runs: [{ name: '<b>run</b>', lines }] });
+  assert.is(page.match(/<\/script>/g)?.length, 2, 'data and script');
+  assert.not.match(page, /<img|<b>|<link|<iframe/);
+  assert.not.match(page, /https?:\/\/(?!www\.w3\.org)/);
+  assert.match(page, /content="default-src 'none'; style-src 'sha256-[^']+'; script-src 'sha256-/);
+  assert.ok(page.length < 200_000, `${page.length} bytes`);
+});
+
+test.run();

@@ -1,0 +1,42 @@
+// Dependencies that a loop carries from round to round, and the latencies of their steps.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { chainsOf } from '../../../src/tools/profiler/own/chains.ts';
+import { readModule } from '../../../src/engine/wasm/module.ts';
+import { placeCode } from '../../../src/engine/wasm/sites.ts';
+import { smallModule, sumFunction } from '../../helpers/module.ts';
+
+/** A loop whose body is `code`: local 0 is an i32, 1 and 2 are f32, 3 is an f64. */
+function chains(...code: number[]) {
+  const loop = { name: 'f', takes: 'iffF', gives: '', code: [0x03, 0x40, ...code, 0x0b] };
+  const module = readModule(smallModule([loop]));
+  const body = module.bodies[0]!;
+  const { steps, sites } = placeCode([body]);
+  const own = steps.get(body)!.filter(({ site }) => sites[site]!.loop !== undefined);
+  return chainsOf(module, body, own);
+}
+
+test('chains: a sum waits for one addition each round', () => {
+  const module = readModule(smallModule([sumFunction]));
+  const body = module.bodies[0]!;
+  assert.equal(chainsOf(module, body, placeCode([body]).steps.get(body)!), {
+    carried: 1,
+    steps: 1,
+  });
+});
+
+test('chains: steps add up through other variables, and through conversions', () => {
+  // b ← a + a, a ← b · b
+  const through = chains(0x20, 1, 0x20, 1, 0x92, 0x21, 2, 0x20, 2, 0x20, 2, 0x94, 0x21, 1);
+  assert.equal(through, { carried: 1, steps: 2 });
+  // a ← f32(f64(a) + c)
+  assert.equal(chains(0x20, 1, 0xbb, 0x20, 3, 0xa0, 0xb6, 0x21, 1), { carried: 1, steps: 3 });
+});
+
+test('chains: a load whose address was loaded waits, and is no sum', () => {
+  const { carried, steps } = chains(0x20, 0, 0x28, 2, 0, 0x21, 0);
+  assert.is(carried, 0);
+  assert.ok(steps > 1, `${steps} additions`);
+});
+
+test.run();

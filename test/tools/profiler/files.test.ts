@@ -1,0 +1,171 @@
+// Stacks of several threads as one tree, and as the files that other viewers open.
+import { readFileSync } from 'node:fs';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { cpuProfileOf } from '../../../src/tools/profiler/files/cpuprofile.ts';
+import { speedscopeOf } from '../../../src/tools/profiler/files/speedscope.ts';
+import { lanesOf, withSources } from '../../../src/tools/profiler/lanes.ts';
+import { merged, overTime, totalsOf } from '../../../src/tools/profiler/page/levels.ts';
+import type { Frame } from '../../../src/engine/runtime/meter/thread-profile.ts';
+import { requirePackage } from '../../helpers/packages.ts';
+import { threadOf } from '../../helpers/profiles.ts';
+
+const [push, kernel, idle]: readonly Frame[] = [
+  ['push', 'file:///program.js', 3, 5],
+  ['f32_dot', 'assembly/linalg/vector.ts', 0, 0],
+  ['idle', '', 0, 0],
+];
+const threads = [
+  threadOf({ rank: 1, role: 'worker', number: 0, beganMs: 10 }, [
+    [[push!, kernel!], 4000],
+    [[idle!], 1000],
+  ]),
+  threadOf({ rank: 0, role: 'scheduler', number: 0, beganMs: 0 }, [[[idle!], 9000]]),
+  threadOf({ rank: 0, role: 'worker', number: 0, beganMs: 2 }, [
+    [[push!], 500],
+    [[push!, kernel!], 1500],
+  ]),
+];
+const lanes = lanesOf(
+  threads.map((thread) =>
+    withSources(thread, ([name, ...rest]) => [name === 'push' ? 'PUSH' : name, ...rest]),
+  ),
+  2,
+);
+
+test('lanes: workers first, from when they began, and the same stack is the same node', () => {
+  assert.equal(
+    lanes.lanes.map(({ name, beganUs }) => [name, beganUs]),
+    [
+      ['rank 0, worker 0', 2000],
+      ['rank 0, scheduler', 0],
+      ['rank 1, worker 0', 10_000],
+    ],
+  );
+  const [first, , last] = lanes.lanes;
+  assert.is(first!.runs[2], last!.runs[0], 'both are in the kernel');
+  assert.is(lanes.frames[lanes.frameOf[lanes.parents[last!.runs[0]!]!]!]![0], 'PUSH');
+});
+
+test('levels: one graph of all threads has their time, a lane has its own', () => {
+  const totals = totalsOf(lanes, lanes.lanes, () => true);
+  assert.is(totals[0], 16_000);
+  const levels = merged(lanes, totals);
+  const boxes = levels.map(({ from, to, nodes }) =>
+    nodes.map((node, i) => [lanes.frames[lanes.frameOf[node]!]![0], to[i]! - from[i]!]),
+  );
+  assert.equal(boxes, [
+    [['all', 16_000]],
+    [
+      ['idle', 10_000],
+      ['PUSH', 6000],
+    ],
+    [['f32_dot', 5500]],
+  ]);
+  assert.is(levels[2]!.from[0], 10_000, 'on top of its caller');
+  const [bottom, top] = overTime(lanes, lanes.lanes[0]!);
+  assert.equal(
+    [bottom!.from, bottom!.to],
+    [[2000], [4000]],
+    'one box, though a kernel begins in it',
+  );
+  assert.equal([top!.from, top!.to], [[2500], [4000]]);
+});
+
+type Schema = {
+  readonly $ref?: string;
+  readonly const?: unknown;
+  readonly enum?: readonly unknown[];
+  readonly type?: string;
+  readonly anyOf?: readonly Schema[];
+  readonly items?: Schema;
+  readonly required?: readonly string[];
+  readonly properties?: Readonly<Record<string, Schema>>;
+  readonly definitions?: Readonly<Record<string, Schema>>;
+};
+const schemaFile = requirePackage.resolve('speedscope/dist/release/file-format-schema.json');
+const schema = JSON.parse(readFileSync(schemaFile, 'utf8')) as Schema;
+
+/** The first violation of a schema in `value`, for the kinds of rules that speedscope's schema has. */
+function breach(value: unknown, rule: Schema, at = '$'): string | undefined {
+  if (rule.$ref !== undefined) {
+    return breach(value, schema.definitions![rule.$ref.replace('#/definitions/', '')]!, at);
+  }
+  if (rule.anyOf !== undefined) {
+    const found = rule.anyOf.map((one) => breach(value, one, at));
+    return found.includes(undefined) ? undefined : found.join(' or ');
+  }
+  const type = Array.isArray(value) ? 'array' : typeof value;
+  if (rule.type !== undefined && type !== rule.type) return `${at} is ${type}, not ${rule.type}`;
+  if (rule.const !== undefined && value !== rule.const)
+    return `${at} is not ${JSON.stringify(rule.const)}`;
+  if (rule.enum !== undefined && !rule.enum.includes(value)) return `${at} is none of the names`;
+  if (Array.isArray(value)) {
+    return value.map((one, i) => breach(one, rule.items!, `${at}[${i}]`)).find(Boolean);
+  }
+  if (type !== 'object') return undefined;
+  const object = value as Readonly<Record<string, unknown>>;
+  const missing = rule.required?.find((name) => object[name] === undefined);
+  if (missing !== undefined) return `${at} has no ${missing}`;
+  return Object.entries(rule.properties ?? {})
+    .filter(([name]) => object[name] !== undefined)
+    .map(([name, own]) => breach(object[name], own, `${at}.${name}`))
+    .find(Boolean);
+}
+
+/** As a reader of the file gets it. */
+const written = (value: object) => JSON.parse(JSON.stringify(value)) as unknown;
+
+test('speedscope: the file keeps to the schema, and has a profile for each thread', () => {
+  const file = written(speedscopeOf(lanes, 'mlr', 'perpetuum'));
+  assert.is(breach(file, schema), undefined);
+  const { profiles, shared } = file as {
+    profiles: { name: string; samples: number[][]; weights: number[]; endValue: number }[];
+    shared: { frames: { name: string }[] };
+  };
+  assert.equal(
+    profiles.map(({ name, endValue }) => [name, endValue]),
+    [
+      ['rank 0, worker 0', 4000],
+      ['rank 0, scheduler', 9000],
+      ['rank 1, worker 0', 15_000],
+    ],
+  );
+  const [first] = profiles;
+  const stacks = first!.samples.map((stack) => stack.map((frame) => shared.frames[frame]!.name));
+  assert.equal(stacks, [['PUSH'], ['PUSH', 'f32_dot']]);
+  assert.equal(first!.weights, [500, 1500]);
+});
+
+test('speedscope: the schema of the test finds what is wrong', () => {
+  const file = written(speedscopeOf(lanes, 'mlr', 'perpetuum')) as { profiles: { unit: string }[] };
+  file.profiles[0]!.unit = 'µs';
+  assert.match(breach(file, schema) ?? '', 'unit');
+});
+
+test('cpuprofile: lanes stand end to end, each under its name, and no time is lost', () => {
+  const file = written(cpuProfileOf(lanes)) as {
+    nodes: { id: number; callFrame: { functionName: string }; children: number[] }[];
+    samples: number[];
+    timeDeltas: number[];
+    endTime: number;
+  };
+  const byId = new Map(file.nodes.map((node) => [node.id, node]));
+  const parents = new Map(
+    file.nodes.flatMap(({ id, children }) => children.map((child) => [child, id])),
+  );
+  const path = (id: number): string[] => {
+    const parent = parents.get(id);
+    return [...(parent === undefined ? [] : path(parent)), byId.get(id)!.callFrame.functionName];
+  };
+  assert.equal(path(file.samples[1]!), ['(root)', 'rank 0, worker 0', 'PUSH', 'f32_dot']);
+  assert.equal(path(file.samples[2]!), ['(root)', 'rank 0, scheduler', '(idle)']);
+  assert.is(file.endTime, 16_000);
+  assert.is(
+    file.timeDeltas.reduce((sum, us) => sum + us, 0),
+    16_000,
+  );
+  assert.equal(file.timeDeltas.slice(0, 3), [0, 500, 1500], 'a sample lasts until the next');
+});
+
+test.run();

@@ -1,0 +1,60 @@
+// Kernels that another compiler has written: their arguments as C, Rust and Zig declare them, and a profile.
+import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { declaredBy } from '../../../src/tools/profiler/own/declared.ts';
+import { argumentsOf } from '../../../src/tools/profiler/own/notes.ts';
+import { profileFile } from '../../../src/tools/profiler/own/profile-file.ts';
+import { packageFolder } from '../../helpers/command.ts';
+import { kernelInC } from '../../helpers/kernel-in-c.ts';
+import { smallModule } from '../../helpers/module.ts';
+
+const hinge = smallModule([{ name: 'hinge', takes: 'iiiii', gives: '', code: [] }]);
+const map = { version: 3, file: '', sources: [], names: [], mappings: '', sourceRoot: '' };
+const argsOf = (...sourcesContent: string[]) =>
+  argumentsOf(declaredBy({ bytes: hinge, map: { ...map, sourcesContent } })[0]!).args;
+
+const languages = [
+  'void hinge(int rows, int columns, const float *x, const double y[], unsigned char* out) {',
+  'pub unsafe extern "C" fn hinge(rows: i32, columns: i32, x: *const f32, y: *const f64, out: *mut u8) {',
+  'export fn hinge(rows: i32, columns: i32, x: [*]const f32, y: [*]const f64, out: [*]u8) void {',
+];
+
+for (const declaration of languages) {
+  test(`profile kernel: arguments of ${declaration.slice(0, 24)}…`, () => {
+    const source = `int hinge;\n\n// @profile y=f64[rows]\n${declaration}\n  hinge(1);\n}`;
+    assert.equal(argsOf(source), [
+      { name: 'rows', kind: 'size' },
+      { name: 'columns', kind: 'number', value: '64' },
+      { name: 'x', kind: 'array', element: 'f32', length: 'rows*columns' },
+      { name: 'y', kind: 'array', element: 'f64', length: 'rows' },
+      { name: 'out', kind: 'array', element: 'u8', length: 'columns' },
+    ]);
+  });
+}
+
+test('profile kernel: arguments that no source names are asked for', () => {
+  assert.throws(
+    () => argsOf(),
+    /what p1 of hinge is\n.*--set p1=1, or an array such as p1=f32\[p0\]/,
+  );
+});
+
+test('profile kernel: one in C is shown with its lines', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'perpetuum-foreign-'));
+  try {
+    const file = join(folder, 'dot.wasm');
+    writeFileSync(file, kernelInC(4));
+    copyFileSync(join(packageFolder, 'test/testdata/kernels/dot.c'), join(folder, 'dot.c'));
+    const asked = { file, names: [], columns: 100, notes: new Map<string, string>() };
+    const { text } = await profileFile(asked, new Map());
+    assert.match(text, /^dot, n 4096$/m);
+    assert.match(text, /\d+ % +11 +sum \+= x\[i\] \* y\[i\];/);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+});
+
+test.run();
