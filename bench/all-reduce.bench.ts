@@ -11,7 +11,12 @@ import { fileURLToPath } from 'node:url';
 import { createPrng } from '../src/base/prng.ts';
 import type { SimulatedPolicy } from '../src/jobs/job.ts';
 import { reachedAt } from '../src/tools/report/figures/reached.ts';
-import { scenes, simulation, staleness, type Scene } from '../src/tools/report/figures/simulated.ts';
+import {
+  scenes,
+  simulation,
+  staleness,
+  type Scene,
+} from '../src/tools/report/figures/simulated.ts';
 import { income, optimumRun } from '../src/tools/report/figures/trainings.ts';
 import type { Extent } from '../src/tools/report/figure.ts';
 import { policiesOf, type Run } from '../src/tools/report/run.ts';

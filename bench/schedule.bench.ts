@@ -18,7 +18,11 @@ import { fileURLToPath } from 'node:url';
 import { createPrng } from '../src/base/prng.ts';
 import type { Samples } from '../src/engine/dataset/dataset.ts';
 import { readSamples, withLoaders } from '../src/jobs/input.ts';
-import { results, trace, type PhasesOptions } from '../src/models/linear/solvers/scheduled-cd/layout.ts';
+import {
+  results,
+  trace,
+  type PhasesOptions,
+} from '../src/models/linear/solvers/scheduled-cd/layout.ts';
 import { linearPhases } from '../src/models/linear/solvers/scheduled-cd/program.ts';
 import type { ScheduleKind } from '../src/engine/scheduler/schedule.ts';
 import { Host } from '../src/engine/supervisor/host.ts';

@@ -95,7 +95,9 @@ const libraryAtOnce = {
       'src/jobs/saved-model.ts',
     ].map(resolveSource);
     onLoad({ filter: /\.ts$/ }, ({ path }) =>
-      importers.includes(path) ? importsAtOnce(path, (module) => rarely.includes(module)) : undefined,
+      importers.includes(path)
+        ? importsAtOnce(path, (module) => rarely.includes(module))
+        : undefined,
     );
   },
 };
@@ -317,6 +319,8 @@ function writeNotices() {
     'pngjs',
     '@jsquash/jpeg',
     '@jsquash/webp',
+    '@noble/hashes',
+    'fflate',
     'buffer',
     'base64-js',
     'ieee754',
@@ -425,7 +429,9 @@ export async function bundleUnitTests(isWanted) {
   const program = Object.keys(metafile.inputs)
     .filter((path) => /^test\/(?!node_modules)/.test(path))
     .some((path) => namesPackage.test(readFileSync(join(root, path), 'utf8')));
-  const actors = outputFiles.some(({ path, text }) => path.endsWith('.js') && namesSibling.test(text));
+  const actors = outputFiles.some(
+    ({ path, text }) => path.endsWith('.js') && namesSibling.test(text),
+  );
   mkdirSync(join(root, 'build/test'), { recursive: true });
   for (const { path, contents } of outputFiles) writeFileSync(path, contents);
   return { program, actors };

@@ -14,5 +14,11 @@ export async function buildPackage(isWanted) {
   await describeOptions();
   writeReference();
   declareGlobals();
-  declarePackage(['index', 'models/anywhere/index', 'models/anywhere/nets', 'models/anywhere/tables', 'apps/tab/index']);
+  declarePackage([
+    'index',
+    'models/anywhere/index',
+    'models/anywhere/nets',
+    'models/anywhere/tables',
+    'apps/tab/index',
+  ]);
 }

@@ -14,7 +14,8 @@ export const root = fileURLToPath(
 
 /** The absolute path of a source file or folder. @throws if it is missing, so that no rule of the build goes stale */
 export function resolveSource(path) {
-  if (!existsSync(join(root, path))) throw new Error(`the build names ${path}, which does not exist`);
+  if (!existsSync(join(root, path)))
+    throw new Error(`the build names ${path}, which does not exist`);
   return join(root, path);
 }
 

@@ -27,7 +27,8 @@ const essential = [
 /** @throws if a name above is not that of a test file, so that a renamed file cannot drop out unnoticed */
 export function checkTiers(names) {
   const missing = essential.filter((name) => !names.includes(name));
-  if (missing.length > 0) throw new Error(`build/test-tiers.mjs: no test file ${missing.join(', ')}`);
+  if (missing.length > 0)
+    throw new Error(`build/test-tiers.mjs: no test file ${missing.join(', ')}`);
 }
 
 export const isQuick = (name) => (durations[name] ?? 0) <= unitSeconds || essential.includes(name);

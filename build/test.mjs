@@ -18,7 +18,14 @@ const fileTimeoutMs = 240_000;
 
 const flag = { type: 'boolean', default: false };
 const { values: options } = parseArgs({
-  options: { full: flag, rest: flag, all: flag, engine: flag, record: flag, only: { type: 'string' } },
+  options: {
+    full: flag,
+    rest: flag,
+    all: flag,
+    engine: flag,
+    record: flag,
+    only: { type: 'string' },
+  },
 });
 
 // At every start Node reads the certificates that NODE_EXTRA_CA_CERTS names, which takes some 30 ms. Only the long
@@ -45,7 +52,9 @@ async function build(names) {
     return bundleTests(isNamed);
   }
   await buildKernels();
-  const needs = options.only ? await bundleUnitTests(isNamed) : { program: !options.engine, actors: true };
+  const needs = options.only
+    ? await bundleUnitTests(isNamed)
+    : { program: !options.engine, actors: true };
   if (needs.program) await bundleProgram();
   if (needs.actors) await bundleTests(isNamed);
 }
@@ -53,17 +62,28 @@ async function build(names) {
 function listChecks() {
   const tool = (script) => join(root, 'node_modules', script);
   const checkTypes = (name, ...projects) => [name, [tool('typescript/bin/tsc'), '-b', ...projects]];
-  const engine = checkTypes('types of the engine with base alone (tsc)', 'src/engine/tsconfig.alone.json');
+  const engine = checkTypes(
+    'types of the engine with base alone (tsc)',
+    'src/engine/tsconfig.alone.json',
+  );
   if (options.only || options.rest) return [];
   if (options.engine) return [engine];
   const pages = readdirSync(join(root, 'src'), { recursive: true })
     .filter((path) => basename(path) === 'tsconfig.json')
     .map((path) => join('src', path));
   return [
-    checkTypes('types of the sources, the pages and the tests, each alone (tsc)', '.', ...pages, 'test'),
+    checkTypes(
+      'types of the sources, the pages and the tests, each alone (tsc)',
+      '.',
+      ...pages,
+      'test',
+    ),
     engine,
     ['format (oxfmt)', [tool('oxfmt/bin/oxfmt'), '--check', '.']],
-    ['lint (oxlint, type-aware)', [tool('oxlint/bin/oxlint'), '--type-aware', '--max-warnings', '0']],
+    [
+      'lint (oxlint, type-aware)',
+      [tool('oxlint/bin/oxlint'), '--type-aware', '--max-warnings', '0'],
+    ],
   ];
 }
 

@@ -54,7 +54,8 @@ test('tidy: files of src do not import each other in a circle, not even types', 
 /** Entry points of the package for browsers. */
 const anywhere = ['index', 'nets', 'tables'].map((name) => `src/models/anywhere/${name}.ts`);
 /** The build takes these in by name: stand-ins for modules that need Node, and the parts of a page. */
-const takenIn = /^src\/apps\/tab\/(node\/|(hosts|kernels|keeping|absent|page\/html|page\/worker)\.ts$)/;
+const takenIn =
+  /^src\/apps\/tab\/(node\/|(hosts|kernels|keeping|absent|page\/html|page\/worker)\.ts$)/;
 
 test('tidy: src/models/anywhere needs no Node, no kernel and no thread, wherever its imports lead', () => {
   const byPath = new Map(sources.map((file) => [file.path, file]));
@@ -100,6 +101,8 @@ test('tidy: nothing but tests imports tests, and examples import the library alo
 /** Packages at run time: each is used by one side of the system, which could replace it. */
 const packages: Readonly<Record<string, readonly string[]>> = {
   buffer: ['src/apps/tab/node/globals.ts'],
+  '@noble/hashes': ['src/apps/tab/node/crypto.ts'],
+  fflate: ['src/apps/tab/page/zip.ts'],
   '@msgpack/msgpack': ['src/engine/transport/values.ts'],
   comlink: ['src/engine/supervisor/', 'actors/'],
   piscina: ['src/data/loader-pool.ts'],

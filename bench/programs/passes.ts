@@ -5,7 +5,11 @@ import { partitionRows } from '../../src/models/core/parallel/rows.ts';
 import { addColumns, dots, openColumns } from '../../src/models/linear/shared/columns.ts';
 import type { Columns } from '../../src/models/linear/shared/column-file.ts';
 import type { Samples } from '../../src/engine/dataset/dataset.ts';
-import { defineProgram, type PartitionWork, type PushContext } from '../../src/engine/program/program.ts';
+import {
+  defineProgram,
+  type PartitionWork,
+  type PushContext,
+} from '../../src/engine/program/program.ts';
 
 type Options = { readonly repeats: number };
 type Own = { readonly columns: Columns; readonly v: number; readonly a: number; leastMs: number };

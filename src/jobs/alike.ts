@@ -4,7 +4,12 @@
 import type { Dataset, Samples } from '../engine/dataset/dataset.ts';
 import type { Session, LooseModel } from '../models/core/model.ts';
 import { weightOf } from '../models/core/weighing.ts';
-import { areOfOneUnit, isOfOneScale, spreadOf, tellOfScales } from '../models/core/parallel/moments.ts';
+import {
+  areOfOneUnit,
+  isOfOneScale,
+  spreadOf,
+  tellOfScales,
+} from '../models/core/parallel/moments.ts';
 import { arePixels } from '../models/core/pixels.ts';
 import type { TrainJob } from './job.ts';
 

@@ -138,7 +138,8 @@ async function trainHere(job: TrainJob, hooks: JobHooks, given?: World): Promise
   const files = [...job.data, ...job.test].map((path) => placeAt(hooks.remote, path));
   const reproducible = job.consistency === 'bsp' || areSmall(files, threadlessBytes(job));
   const [recording, check] = [job.record !== undefined, job.check === true];
-  const meters = job.profiled === true && new (await import('../engine/supervisor/meters.ts')).Meters();
+  const meters =
+    job.profiled === true && new (await import('../engine/supervisor/meters.ts')).Meters();
   const { hostsHere } = job.cluster ?? {};
   const options = { threads, pushTimeoutMs, reproducible, recording, check, hostsHere };
   const folders: Asked['folders'] = [];

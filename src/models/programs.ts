@@ -9,7 +9,8 @@ const places: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'forest-grow': async () => (await import('./trees/forest/program.ts')).forestGrow,
   'lasso-solve': async () => (await import('./linear/solvers/working-set/program.ts')).lassoSolve,
   'lda-rotation': async () => (await import('./topics/lda/program.ts')).ldaRotation,
-  'linear-phases': async () => (await import('./linear/solvers/scheduled-cd/program.ts')).linearPhases,
+  'linear-phases': async () =>
+    (await import('./linear/solvers/scheduled-cd/program.ts')).linearPhases,
   'linear-score': async () => (await import('./linear/shared/score.ts')).linearScore,
   logistic: async () => (await import('./linear/solvers/newton/program.ts')).logisticSolve,
   'likeness-rows': async () => (await import('./linear/svm/kernel/program.ts')).likenessRows,

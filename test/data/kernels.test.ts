@@ -3,7 +3,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng, type Prng } from '../../src/base/prng.ts';
-import { compileKernels, instantiate, type KernelVariant } from '../../src/engine/memory/kernels.ts';
+import {
+  compileKernels,
+  instantiate,
+  type KernelVariant,
+} from '../../src/engine/memory/kernels.ts';
 import type { Kernels } from '../../src/engine/memory/signatures.ts';
 import { all } from '../helpers/long.ts';
 

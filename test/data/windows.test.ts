@@ -2,7 +2,13 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Range } from '../../src/base/ranges.ts';
-import { countOf, openWindows, turnOf, windowOf, windowsOf } from '../../src/engine/dataset/rows/windows.ts';
+import {
+  countOf,
+  openWindows,
+  turnOf,
+  windowOf,
+  windowsOf,
+} from '../../src/engine/dataset/rows/windows.ts';
 import type { Samples } from '../../src/engine/dataset/dataset.ts';
 
 const rowsOf = (ranges: readonly Range[]): readonly number[] =>

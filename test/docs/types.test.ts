@@ -73,7 +73,9 @@ const settings = {
     typeRoots: [join(packageFolder, 'node_modules/@types')],
     paths: {
       perpetuum: [join(packageFolder, 'src/index.ts')],
-      'perpetuum/*': ['models', 'apps'].map((group) => join(packageFolder, 'src', group, '*/index.ts')),
+      'perpetuum/*': ['models', 'apps'].map((group) =>
+        join(packageFolder, 'src', group, '*/index.ts'),
+      ),
     },
   },
   include: ['*.ts', join(packageFolder, 'src/**/*.d.ts')],

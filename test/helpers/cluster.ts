@@ -8,7 +8,10 @@ import type { Arena } from '../../src/engine/memory/arena.ts';
 import type { Consistency } from '../../src/engine/parameter-server/freshness.ts';
 import type { Fault } from '../../src/base/errors.ts';
 import { noFaults } from '../../src/engine/simulator/faults.ts';
-import { SimulatedHost, type SimulatedHostOptions } from '../../src/engine/simulator/simulated-host.ts';
+import {
+  SimulatedHost,
+  type SimulatedHostOptions,
+} from '../../src/engine/simulator/simulated-host.ts';
 import { memoryBytesFor } from './simulated-memory.ts';
 import { openVirtualNetwork } from '../../src/engine/simulator/virtual-network.ts';
 import { VirtualTime } from '../../src/engine/simulator/virtual-time.ts';

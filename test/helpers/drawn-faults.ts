@@ -5,7 +5,14 @@
 // or one kind alone, can show.
 import { assert } from '../../src/base/assert.ts';
 import type { Prng } from '../../src/base/prng.ts';
-import type { Channel, Crash, Cut, FaultPlan, LinkModel, Slowdown } from '../../src/engine/simulator/faults.ts';
+import type {
+  Channel,
+  Crash,
+  Cut,
+  FaultPlan,
+  LinkModel,
+  Slowdown,
+} from '../../src/engine/simulator/faults.ts';
 import type { ClockSkew } from '../../src/engine/simulator/virtual-time.ts';
 
 export type Swarm = {

@@ -2,7 +2,11 @@
 import { createPrng, type Prng } from '../../src/base/prng.ts';
 import type { Consistency } from '../../src/engine/parameter-server/freshness.ts';
 import type { Sending } from '../../src/engine/runtime/plan.ts';
-import { noFaults, transientStragglers, type FaultPlan } from '../../src/engine/simulator/faults.ts';
+import {
+  noFaults,
+  transientStragglers,
+  type FaultPlan,
+} from '../../src/engine/simulator/faults.ts';
 import { drawFaults } from './drawn-faults.ts';
 import type { SessionSettings } from '../../src/engine/simulator/virtual-host.ts';
 import type { TableSpec } from '../../src/engine/parameter-server/types.ts';

@@ -3,7 +3,11 @@
 // the values that it read before.
 import { SystemError } from '../../src/base/errors.ts';
 import type { Prng } from '../../src/base/prng.ts';
-import { defineProgram, type PartitionWork, type PushContext } from '../../src/engine/program/program.ts';
+import {
+  defineProgram,
+  type PartitionWork,
+  type PushContext,
+} from '../../src/engine/program/program.ts';
 import type { TableView } from '../../src/engine/parameter-server/views.ts';
 import type { FuzzPlan } from './ps-plan.ts';
 import type { TableSpec } from '../../src/engine/parameter-server/types.ts';

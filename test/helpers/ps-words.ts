@@ -2,9 +2,17 @@
 // outputs become lines, and the last line is the machine's state.
 import { AdaptiveStaleness } from '../../src/engine/runtime/adaptive.ts';
 import { Budget } from '../../src/engine/mailbox/budget.ts';
-import { Client, type ClientInput, type ClientOutput } from '../../src/engine/parameter-server/client.ts';
+import {
+  Client,
+  type ClientInput,
+  type ClientOutput,
+} from '../../src/engine/parameter-server/client.ts';
 import type { RowList } from '../../src/engine/parameter-server/row-set.ts';
-import { Shard, type ShardInput, type ShardOutput } from '../../src/engine/parameter-server/shard.ts';
+import {
+  Shard,
+  type ShardInput,
+  type ShardOutput,
+} from '../../src/engine/parameter-server/shard.ts';
 import { VectorClock } from '../../src/engine/parameter-server/vector-clock.ts';
 
 type Answer = (command: string) => readonly string[];

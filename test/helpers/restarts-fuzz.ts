@@ -16,7 +16,10 @@ import { compileKernels } from '../../src/engine/memory/kernels.ts';
 import type { Kept } from '../../src/engine/program/passes.ts';
 import { noFaults } from '../../src/engine/simulator/faults.ts';
 import { SimulatedHost } from '../../src/engine/simulator/simulated-host.ts';
-import { openVirtualNetwork, type VirtualNetwork } from '../../src/engine/simulator/virtual-network.ts';
+import {
+  openVirtualNetwork,
+  type VirtualNetwork,
+} from '../../src/engine/simulator/virtual-network.ts';
 import { VirtualTime, type VirtualEvent } from '../../src/engine/simulator/virtual-time.ts';
 import { memoryOf } from './fuzz-hosts.ts';
 import { noData } from './hosts.ts';

@@ -1,7 +1,11 @@
 // A training for the simulation of restarts. Its cells lie with the hosts of the partitions, and its sum, which every
 // pass draws from all of them, with the scheduler: a pass that is missing, or counted twice, changes the result.
 import { walkPasses } from '../../src/engine/program/passes.ts';
-import { defineProgram, type AnyProgram, type PushContext } from '../../src/engine/program/program.ts';
+import {
+  defineProgram,
+  type AnyProgram,
+  type PushContext,
+} from '../../src/engine/program/program.ts';
 import { stepwise } from '../../src/engine/program/steps.ts';
 import { onEveryPartition, type Shared } from '../../src/models/core/parallel/phases.ts';
 

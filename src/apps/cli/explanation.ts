@@ -3,7 +3,11 @@
 //   column           change   odds              coefficient          column  importance  by its value
 //   last_login_days  10 more  × 1.8 (1.6 … 2)  0.059 ± 0.01          size      41 ± 3 %  ▁▁▁▄██  0.6 … 99.8
 import { printable } from '../../base/printable.ts';
-import type { ColumnExplained, Explanation, RowExplained } from '../../models/explain/explanation.ts';
+import type {
+  ColumnExplained,
+  Explanation,
+  RowExplained,
+} from '../../models/explain/explanation.ts';
 import {
   addsText,
   importanceNote,

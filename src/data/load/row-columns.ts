@@ -7,7 +7,12 @@ import { SystemError } from '../../base/errors.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { sumOf } from '../../base/lists.ts';
-import { clearColumn, columnOf, findColumn, removeColumn } from '../../engine/dataset/rows/columns.ts';
+import {
+  clearColumn,
+  columnOf,
+  findColumn,
+  removeColumn,
+} from '../../engine/dataset/rows/columns.ts';
 import { keepRows } from './drop-rows.ts';
 import type { SamplesOptions } from './sample-options.ts';
 import { rescaleWeights, sumWeights, type Gather } from './weight-scale.ts';

@@ -8,7 +8,6 @@ import type { ScratchFile } from '../../base/files/address.ts';
 import { makeOwnFolder } from '../../base/own-folders.ts';
 import { temporaryFailure } from '../../base/files/failure.ts';
 
-
 const all = { recursive: true, force: true, maxRetries: 3 } as const;
 
 /** `given`: the parent folder, created if needed. `tmpdir()` is called lazily, because browsers have none. */

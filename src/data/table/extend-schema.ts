@@ -15,7 +15,12 @@ import { matchSchema } from './match.ts';
 import { withoutTotals } from './odd-rows.ts';
 import { CODES } from './plan.ts';
 import { profile } from './profile.ts';
-import { widthOf, type FeatureColumn, type Schema, type WordsColumn } from '../../engine/dataset/schema.ts';
+import {
+  widthOf,
+  type FeatureColumn,
+  type Schema,
+  type WordsColumn,
+} from '../../engine/dataset/schema.ts';
 import { countWords } from './vocabularies.ts';
 
 /** True for a column of categories. The categories of a date part are complete from the start. */

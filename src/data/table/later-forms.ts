@@ -5,7 +5,12 @@ import { western } from '../cells/western.ts';
 import type { ColumnFacts } from './facts.ts';
 import { nameOf } from './names.ts';
 import { asComma, asPoint } from './numbers.ts';
-import { formOf, type CellForm, type FeatureColumn, type Schema } from '../../engine/dataset/schema.ts';
+import {
+  formOf,
+  type CellForm,
+  type FeatureColumn,
+  type Schema,
+} from '../../engine/dataset/schema.ts';
 import type { TableOptions } from '../load/sample-options.ts';
 import type { Probe } from '../probe/shapes.ts';
 import { errorAt, quoted } from '../parse/codes.ts';

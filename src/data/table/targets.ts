@@ -15,7 +15,13 @@ import { findColumn, type Named } from './find-columns.ts';
 import { CATEGORIES_MAX } from './judge.ts';
 import { nameOf } from './names.ts';
 import { judgeNumber } from './numbers.ts';
-import { placeOf, widthOf, type FeatureColumn, type Schema, type TargetColumn } from '../../engine/dataset/schema.ts';
+import {
+  placeOf,
+  widthOf,
+  type FeatureColumn,
+  type Schema,
+  type TargetColumn,
+} from '../../engine/dataset/schema.ts';
 import type { LoadedSamples, SamplesOptions, KindOf } from '../load/sample-options.ts';
 import { changeBlocks } from '../../engine/dataset/rows/file-blocks.ts';
 import type { Habits } from './judgement.ts';

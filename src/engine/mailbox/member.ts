@@ -13,7 +13,12 @@ import type { Steps } from '../../base/steps.ts';
 import type { Network, Packet } from '../transport/network.ts';
 import { borrowCopy, giveBack, hold } from '../transport/payloads.ts';
 import type { ClientOutput } from '../parameter-server/client.ts';
-import type { ShardConfig, ShardInput, ShardOutput, ShardTable } from '../parameter-server/shard.ts';
+import type {
+  ShardConfig,
+  ShardInput,
+  ShardOutput,
+  ShardTable,
+} from '../parameter-server/shard.ts';
 import { machines, type ClientLike, type Machines, type ShardLike } from './machines.ts';
 import type { PeerMessage, PeerMessageBody } from './messages.ts';
 import type { Outbox } from './outbox.ts';

@@ -28,15 +28,7 @@ import { evaluateModel } from '../core/evaluate.ts';
 import { labelsFor, taskOf } from '../core/labels.ts';
 import { metricFor, metricNames } from '../core/metrics.ts';
 import type { Model, Session, TrainRequest } from '../core/model.ts';
-import {
-  byData,
-  choice,
-  integer,
-  specsOf,
-  text,
-  valuesOf,
-  type Metrics,
-} from '../core/options.ts';
+import { byData, choice, integer, specsOf, text, valuesOf, type Metrics } from '../core/options.ts';
 import { pickSampleRows } from '../core/row-sample.ts';
 import { weightsOption } from '../core/weighing.ts';
 import { resampleSamples } from '../resample.ts';

@@ -15,12 +15,7 @@ import {
 } from '../metrics/curves.ts';
 import { openNumberJudge, type NumberJudge } from '../metrics/numbers.ts';
 import { decide } from '../metrics/operating-point.ts';
-import {
-  metricsIn,
-  type ClassReport,
-  type NumberReport,
-  type Report,
-} from '../metrics/report.ts';
+import { metricsIn, type ClassReport, type NumberReport, type Report } from '../metrics/report.ts';
 import { wantedIn, type OperatingPoint } from '../metrics/wanted.ts';
 import { meansOf } from '../metrics/worth.ts';
 import type { Arena } from '../../engine/memory/arena.ts';

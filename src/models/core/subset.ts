@@ -1,5 +1,12 @@
 // Takes a subset of a data set's rows as a new data set. Rows in memory are copied; spilled rows stay on disk.
-import type { Corpus, Dataset, Ratings, SampleBlock, Samples, Target } from '../../engine/dataset/dataset.ts';
+import type {
+  Corpus,
+  Dataset,
+  Ratings,
+  SampleBlock,
+  Samples,
+  Target,
+} from '../../engine/dataset/dataset.ts';
 import { cutSamples } from '../../engine/dataset/rows/cut.ts';
 import type { RowFacts } from '../metrics/splits.ts';
 import type { Arena } from '../../engine/memory/arena.ts';

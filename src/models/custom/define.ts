@@ -12,7 +12,13 @@ import type { RatingRow } from '../../engine/dataset/rows/ratings.ts';
 import type { Rows, SampleRow } from '../../engine/dataset/rows/samples.ts';
 import { atOnce, checkFunctions } from '../../engine/program/module.ts';
 import type { AnyProgram, Context, PartitionWork, Program } from '../../engine/program/program.ts';
-import type { OwnRows, OwnState, PushContext, Setup, TableSpec } from '../../engine/program/program.ts';
+import type {
+  OwnRows,
+  OwnState,
+  PushContext,
+  Setup,
+  TableSpec,
+} from '../../engine/program/program.ts';
 import { deltaBytesOf, openIncrements } from './increments.ts';
 import { openNamedRows, type NamedRows } from './named-rows.ts';
 import type { Declarations, Given } from './options.ts';

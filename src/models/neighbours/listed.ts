@@ -3,7 +3,11 @@
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { openVisits, type Visits } from '../../engine/dataset/rows/blocks.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import { defineProgram, type PartitionWork, type PushContext } from '../../engine/program/program.ts';
+import {
+  defineProgram,
+  type PartitionWork,
+  type PushContext,
+} from '../../engine/program/program.ts';
 import { chunkRows, type Scaling } from '../core/parallel/points.ts';
 import { storageCode, unpackBytes } from '../core/parallel/rows.ts';
 import { call } from '../core/parallel/call.ts';

@@ -1,6 +1,10 @@
 // A table of where threads spent their time: a column per kind of thread (workers, scheduler, …) and a row per cause.
 // Each column adds up to the total time of its threads. Pure.
-import { causeNames, type Cause, type ThreadRole } from '../../engine/runtime/meter/thread-profile.ts';
+import {
+  causeNames,
+  type Cause,
+  type ThreadRole,
+} from '../../engine/runtime/meter/thread-profile.ts';
 import { roles, type RankProfile } from './lanes.ts';
 
 type TimeRow = { readonly name: string; readonly ms: number };

@@ -127,12 +127,17 @@ process.on('exit', () => fs.writeFileSync(${JSON.stringify(list)}, read.join('\\
   const sources = code.flatMap((path) => {
     return (JSON.parse(readFileSync(`${path}.map`, 'utf8')) as { sources: string[] }).sources;
   });
-  return sources.flatMap((source) => /src\/models\/(?!metrics|anywhere)(.*)/.exec(source)?.[1] ?? []);
+  return sources.flatMap(
+    (source) => /src\/models\/(?!metrics|anywhere)(.*)/.exec(source)?.[1] ?? [],
+  );
 }
 
 test('small: a command loads the code of its own model alone', () => {
   const files = modelFilesOf('train', 'lasso', table);
-  assert.ok(files.includes('linear/solvers/working-set/solver.ts'), 'the code of the model is seen');
+  assert.ok(
+    files.includes('linear/solvers/working-set/solver.ts'),
+    'the code of the model is seen',
+  );
   const others =
     /^(trees\/(forest|boosting)|nets\/program|clusters|neighbours\/model|topics\/lda|auto)/;
   assert.equal(

@@ -10,7 +10,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { openAny } from '../../../src/models/anywhere/all-models.ts';
 import * as library from '../../../src/index.ts';
-import { createSha256 } from '../../../src/apps/tab/sha256.ts';
+import { createHash as createBrowserHash } from '../../../src/apps/tab/node/crypto.ts';
 import type * as tab from '../../../src/apps/tab/index.ts';
 import { findBrowser, withBrowser } from '../../helpers/browser.ts';
 import { packageFolder } from '../../helpers/command.ts';
@@ -137,10 +137,9 @@ if (browser !== undefined) {
 test('tab: SHA-256 of pieces is that of Node', () => {
   for (let length = 0; length < 200; length += 7) {
     const bytes = Uint8Array.from({ length }, (_, i) => i * 31);
-    const { add, end } = createSha256();
-    add(bytes.subarray(0, length / 3));
-    add(bytes.subarray(length / 3));
-    assert.is(end(), createHash('sha256').update(bytes).digest('hex'));
+    const hash = createBrowserHash('sha256');
+    hash.update(bytes.subarray(0, length / 3)).update(bytes.subarray(length / 3));
+    assert.is(hash.digest('hex'), createHash('sha256').update(bytes).digest('hex'));
   }
 });
 

@@ -1,7 +1,12 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';
-import { align, readAddress, readInteger, writeAddress } from '../../../src/engine/memory/address.ts';
+import {
+  align,
+  readAddress,
+  readInteger,
+  writeAddress,
+} from '../../../src/engine/memory/address.ts';
 import { createMemory, openArena } from '../../../src/engine/memory/arena.ts';
 import { planLayout } from '../../../src/engine/memory/layout.ts';
 

@@ -14,7 +14,12 @@ import {
   type Event,
   type Report,
 } from '../../../src/engine/runtime/messages.ts';
-import { openRingReader, openRingWriter, resetRing, ringTail } from '../../../src/engine/memory/ring.ts';
+import {
+  openRingReader,
+  openRingWriter,
+  resetRing,
+  ringTail,
+} from '../../../src/engine/memory/ring.ts';
 import { ringRecords } from '../../helpers/ring-records.ts';
 import type { RingWriterData } from '../../programs/ring-writer.ts';
 

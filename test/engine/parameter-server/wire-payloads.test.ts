@@ -9,7 +9,12 @@ import { sparseRow } from '../../../src/engine/parameter-server/sparse-rows.ts';
 import type { TablePlan } from '../../../src/engine/parameter-server/types.ts';
 import { openView } from '../../../src/engine/parameter-server/views.ts';
 import { addPayload } from '../../../src/engine/parameter-server/wire/apply.ts';
-import { accumulate, takeDeltas, takeTouched, type Cut } from '../../../src/engine/parameter-server/wire/deltas.ts';
+import {
+  accumulate,
+  takeDeltas,
+  takeTouched,
+  type Cut,
+} from '../../../src/engine/parameter-server/wire/deltas.ts';
 import { checkPayload, sectionsOf } from '../../../src/engine/parameter-server/wire/format.ts';
 import { setPayload } from '../../../src/engine/parameter-server/wire/set.ts';
 import { packLog, packValues } from '../../../src/engine/parameter-server/wire/values.ts';

@@ -3,7 +3,10 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import { createScheduleAuditor } from '../../../src/engine/scheduler/auditor.ts';
-import { createCorrelations, type Correlations } from '../../../src/engine/scheduler/correlations.ts';
+import {
+  createCorrelations,
+  type Correlations,
+} from '../../../src/engine/scheduler/correlations.ts';
 import {
   createSchedule,
   type Schedule,

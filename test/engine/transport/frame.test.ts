@@ -5,8 +5,18 @@ import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';
 import { createPrng, type Prng } from '../../../src/base/prng.ts';
 import type { Frame, FrameKind } from '../../../src/engine/transport/frame.ts';
-import { decodeHeader, encodeHeader, frameBytes, headBytes } from '../../../src/engine/transport/frame.ts';
-import { FrameParser, tailBytes, writeFrame, writeHead } from '../../../src/engine/transport/frame.ts';
+import {
+  decodeHeader,
+  encodeHeader,
+  frameBytes,
+  headBytes,
+} from '../../../src/engine/transport/frame.ts';
+import {
+  FrameParser,
+  tailBytes,
+  writeFrame,
+  writeHead,
+} from '../../../src/engine/transport/frame.ts';
 
 const kinds: readonly FrameKind[] = ['hello', 'resume', 'packet', 'ack', 'gap', 'goodbye'];
 

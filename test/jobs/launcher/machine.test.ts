@@ -4,7 +4,10 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { FromHost } from '../../../src/jobs/launcher/channel.ts';
 import type { JobDone, JobEvent, TrainDone } from '../../../src/jobs/job.ts';
-import { LauncherMachine, type LauncherConfig } from '../../../src/jobs/launcher/launcher-machine.ts';
+import {
+  LauncherMachine,
+  type LauncherConfig,
+} from '../../../src/jobs/launcher/launcher-machine.ts';
 import type { LauncherInput, LauncherOutput } from '../../../src/jobs/launcher/launcher-machine.ts';
 import type { RankEnd } from '../../../src/jobs/launcher/guardian-machine.ts';
 

@@ -10,7 +10,11 @@ import { Boosting, BoostingRegressor, close, load } from '../../../src/index.ts'
 import { runJob } from '../../../src/jobs/run-job.ts';
 import { openWalk } from '../../../src/models/trees/one-row.ts';
 import { neighbour } from '../../../src/models/interop/foreign-trees.ts';
-import { treesIn, type JsonModel, type JsonTree } from '../../../src/models/interop/xgboost/json.ts';
+import {
+  treesIn,
+  type JsonModel,
+  type JsonTree,
+} from '../../../src/models/interop/xgboost/json.ts';
 import { readXgboost } from '../../../src/models/interop/xgboost/read.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { packageFolder } from '../../helpers/command.ts';

@@ -1,7 +1,12 @@
 // Rows that a model is tried on are never those that it learnt from, nor of their groups, nor older.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { crossSplits, holdBack, type RowFacts, type Split } from '../../../src/models/metrics/splits.ts';
+import {
+  crossSplits,
+  holdBack,
+  type RowFacts,
+  type Split,
+} from '../../../src/models/metrics/splits.ts';
 import { prngOf } from '../../helpers/lab.ts';
 
 type Made = RowFacts & { readonly seed: number };

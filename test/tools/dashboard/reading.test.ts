@@ -9,7 +9,12 @@ import { metricsOf } from '../../../src/tools/dashboard/reading/progress.ts';
 import { Run } from '../../../src/tools/dashboard/reading/run.ts';
 import { smoothed } from '../../../src/tools/dashboard/reading/smooth.ts';
 import { Thinned } from '../../../src/tools/dashboard/reading/thinned.ts';
-import { isSilent, textOf, verdictOf, type Silence } from '../../../src/tools/dashboard/reading/verdict.ts';
+import {
+  isSilent,
+  textOf,
+  verdictOf,
+  type Silence,
+} from '../../../src/tools/dashboard/reading/verdict.ts';
 import { duration, share, short } from '../../../src/tools/dashboard/reading/words.ts';
 import { beginOf, doneOf, endOf, linesOf, type Plan } from '../../helpers/watched.ts';
 import { judgeClasses } from '../../helpers/judge-classes.ts';

@@ -4,8 +4,17 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { comparedJson, comparedText, slowerText } from '../../../src/tools/profiler/own/against-text.ts';
-import { changeOf, compareFiles, spreadOf, type Compared } from '../../../src/tools/profiler/own/against.ts';
+import {
+  comparedJson,
+  comparedText,
+  slowerText,
+} from '../../../src/tools/profiler/own/against-text.ts';
+import {
+  changeOf,
+  compareFiles,
+  spreadOf,
+  type Compared,
+} from '../../../src/tools/profiler/own/against.ts';
 import { packageFolder } from '../../helpers/command.ts';
 
 // A folder with a compiler, which is looked for in the project of the file.

@@ -9,7 +9,12 @@ import type { JobEvent } from '../../../src/jobs/job.ts';
 import { trainJob } from '../../../src/jobs/train.ts';
 import { compileKernels, instantiate } from '../../../src/engine/memory/kernels.ts';
 import { kernelRows } from '../../../src/tools/profiler/kernel-rows.ts';
-import { lanesOf, withSources, type Lanes, type RankProfile } from '../../../src/tools/profiler/lanes.ts';
+import {
+  lanesOf,
+  withSources,
+  type Lanes,
+  type RankProfile,
+} from '../../../src/tools/profiler/lanes.ts';
 import { kindOf } from '../../../src/tools/profiler/page/kinds.ts';
 import { openSources } from '../../../src/tools/profiler/sources.ts';
 import { built, perpetuum } from '../../helpers/command.ts';

@@ -3,7 +3,11 @@
 import { limits } from '../../../base/limits.ts';
 import { integer, number } from '../../../models/core/options.ts';
 import { networkFaults, pushMsOf } from '../../../engine/simulator/options.ts';
-import { policyFrom, type Consistency, type Policy } from '../../../engine/parameter-server/freshness.ts';
+import {
+  policyFrom,
+  type Consistency,
+  type Policy,
+} from '../../../engine/parameter-server/freshness.ts';
 import { command, jobRequest, onlyWord } from './command.ts';
 import { flag, text, typedIn } from './option.ts';
 import type { TrainingRequest } from './request.ts';

@@ -9,7 +9,13 @@ import { limits } from '../../../base/limits.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
 import { parseHostFile, parseHostList } from '../../../jobs/launcher/hosts.ts';
 import { launch } from '../../../jobs/launcher/launch.ts';
-import { planHosts, planLocal, planText, threadsOf, type LaunchPlan } from '../../../jobs/launcher/plan.ts';
+import {
+  planHosts,
+  planLocal,
+  planText,
+  threadsOf,
+  type LaunchPlan,
+} from '../../../jobs/launcher/plan.ts';
 import { sshCommand, wordsOf } from '../../../jobs/launcher/remote/ssh.ts';
 import { freshSecret, readSecret } from '../../../jobs/launcher/secret.ts';
 import type { Launch, LaunchRequest, TrainingRequest } from '../arguments/request.ts';

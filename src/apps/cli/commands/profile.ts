@@ -13,7 +13,11 @@ import {
   timeKernels,
 } from '../../../tools/profiler/kernels.ts';
 import type { KernelTimes } from '../../../tools/profiler/measure-kernels.ts';
-import { profileFile, type First, type Profiled } from '../../../tools/profiler/own/profile-file.ts';
+import {
+  profileFile,
+  type First,
+  type Profiled,
+} from '../../../tools/profiler/own/profile-file.ts';
 import type { KernelsRequest, OwnKernelRequest } from '../arguments/profile.ts';
 import { screenOf, type Environment } from '../environment.ts';
 import { failureText } from '../render.ts';

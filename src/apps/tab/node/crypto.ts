@@ -1,5 +1,5 @@
 import type { Hash } from 'node:crypto';
-import { createSha256 } from '../sha256.ts';
+import { sha256 } from '@noble/hashes/sha2.js';
 
 type Hashing = {
   update(bytes: Parameters<Hash['update']>[0]): Hashing;
@@ -8,13 +8,13 @@ type Hashing = {
 
 /** All hashes are SHA-256. */
 export function createHash(_: 'sha256'): Hashing {
-  const { add, end } = createSha256();
+  const hash = sha256.create();
   const hashing: Hashing = {
     update(bytes) {
-      add(typeof bytes === 'string' ? Buffer.from(bytes) : (bytes as Uint8Array));
+      hash.update(typeof bytes === 'string' ? Buffer.from(bytes) : (bytes as Uint8Array));
       return hashing;
     },
-    digest: (as) => (as === 'hex' ? end() : Buffer.from(end(), 'hex').toString('base64')),
+    digest: (as) => Buffer.from(hash.digest()).toString(as),
   };
   return hashing;
 }

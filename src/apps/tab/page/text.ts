@@ -1,5 +1,9 @@
 // Converts a file that was given to the page into the text that parsers read.
-import { delimiterOf, linesOrText, type GivenTable } from '../../../models/anywhere/page/separated.ts';
+import {
+  delimiterOf,
+  linesOrText,
+  type GivenTable,
+} from '../../../models/anywhere/page/separated.ts';
 import { createPlainer } from '../../../data/open/lines.ts';
 import { lineText } from '../../../data/open/tables/cells.ts';
 

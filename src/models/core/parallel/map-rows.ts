@@ -7,7 +7,12 @@
 //
 // `mapOnce` makes a program that goes over the rows of this host once, such as one that scores them.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { directoryBytes, openRowReader, visitRows, type RowReader } from '../../../engine/dataset/rows/blocks.ts';
+import {
+  directoryBytes,
+  openRowReader,
+  visitRows,
+  type RowReader,
+} from '../../../engine/dataset/rows/blocks.ts';
 import {
   defineProgram,
   type BufferSpec,

@@ -4,7 +4,12 @@
 import { together } from '../../../base/together.ts';
 import { rangeOf } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { directoryBytes, openRowReader, visitRows, type RowReader } from '../../../engine/dataset/rows/blocks.ts';
+import {
+  directoryBytes,
+  openRowReader,
+  visitRows,
+  type RowReader,
+} from '../../../engine/dataset/rows/blocks.ts';
 import { defineProgram, type PartitionWork } from '../../../engine/program/program.ts';
 import { tensorAt } from '../begin.ts';
 import type { Session, TrainedModel } from '../model.ts';

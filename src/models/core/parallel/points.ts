@@ -1,7 +1,11 @@
 // Converts rows to points: dense f32, centred and scaled. assembly/models/neighbours.ts describes the layout.
 // Every host does this for all of its rows.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { defineProgram, type PartitionWork, type PushContext } from '../../../engine/program/program.ts';
+import {
+  defineProgram,
+  type PartitionWork,
+  type PushContext,
+} from '../../../engine/program/program.ts';
 import { openVisits, type Visits } from '../../../engine/dataset/rows/blocks.ts';
 import { partitionRows, unpackBytes, storageCode } from './rows.ts';
 

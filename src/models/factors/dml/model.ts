@@ -9,14 +9,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { checkShape, tensorAt } from '../../core/begin.ts';
 import { defineModel } from '../../core/define.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
-import {
-  alikeFlag,
-  integer,
-  leastFall,
-  type Metrics,
-  number,
-  text,
-} from '../../core/options.ts';
+import { alikeFlag, integer, leastFall, type Metrics, number, text } from '../../core/options.ts';
 import { bufferOf, cellsOf, endedBy, limitsOf, run, runHere } from '../../core/run.ts';
 import { truthOf } from '../../core/evaluate.ts';
 import { denseRows } from '../../explain/sample.ts';

@@ -5,7 +5,14 @@
 //
 // The directions are found on a sample of the users, since more users change them little. The last turn takes all
 // users, so that each item gets a row, however rare it is. Each solver supplies its own loop over the ratings.
-import { onParts, onStratum, runPhase, type Run, type Scheduler, type Walk } from '../../core/parallel/parts.ts';
+import {
+  onParts,
+  onStratum,
+  runPhase,
+  type Run,
+  type Scheduler,
+  type Walk,
+} from '../../core/parallel/parts.ts';
 import { openTall } from '../tall.ts';
 import {
   codeOf,

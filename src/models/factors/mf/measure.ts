@@ -1,5 +1,12 @@
 // The test error of matrix factorization during training.
-import { everywhere, onParts, runPhase, type Run, type Scheduler, type Walk } from '../../core/parallel/parts.ts';
+import {
+  everywhere,
+  onParts,
+  runPhase,
+  type Run,
+  type Scheduler,
+  type Walk,
+} from '../../core/parallel/parts.ts';
 import { resultOf, setResults, type MfOptions } from './layout.ts';
 import { ownRatings, testSegments } from './prepare.ts';
 import type { MfContext } from './context.ts';

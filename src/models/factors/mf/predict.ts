@@ -4,7 +4,11 @@
 //   sums: Σ e², Σ |e|
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { ownRatingReader, type RatingReader } from '../../../engine/dataset/rows/rating-reader.ts';
-import { defineProgram, type Context, type PartitionWork } from '../../../engine/program/program.ts';
+import {
+  defineProgram,
+  type Context,
+  type PartitionWork,
+} from '../../../engine/program/program.ts';
 import { ranges } from '../../../engine/scheduler/rotation.ts';
 import type { Session } from '../../core/model.ts';
 import { sumsBytes } from '../../core/run.ts';

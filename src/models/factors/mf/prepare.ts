@@ -3,7 +3,11 @@
 // The tasks of a phase write to disjoint memory, so the result does not depend on how the work is distributed.
 import type { Range } from '../../../base/ranges.ts';
 import type { RatingBlock } from '../../../engine/dataset/dataset.ts';
-import { ownRatingReader, triple, type RatingReader } from '../../../engine/dataset/rows/rating-reader.ts';
+import {
+  ownRatingReader,
+  triple,
+  type RatingReader,
+} from '../../../engine/dataset/rows/rating-reader.ts';
 import { openRooms } from '../../../engine/dataset/rows/rooms.ts';
 import type { Context } from '../../../engine/program/program.ts';
 import { addCounts, openCounts, sumCounts } from '../../core/parallel/host-counts.ts';

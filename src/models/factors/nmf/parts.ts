@@ -1,10 +1,5 @@
 // Parts described by their largest columns: for the table at the end of a training, and for `perpetuum topics`.
-import type {
-  ListingRequest,
-  TopicRow,
-  TopicsDone,
-  TopicsListing,
-} from '../../core/listings.ts';
+import type { ListingRequest, TopicRow, TopicsDone, TopicsListing } from '../../core/listings.ts';
 import { refuse, SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';

@@ -11,17 +11,16 @@ import { checkShape, tensorAt } from '../../core/begin.ts';
 import { defineModel } from '../../core/define.ts';
 import type { Learnt } from '../../core/learnt.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
-import {
-  alikeFlag,
-  flag,
-  integer,
-  number,
-  orShare,
-  type ValuesOf,
-} from '../../core/options.ts';
+import { alikeFlag, flag, integer, number, orShare, type ValuesOf } from '../../core/options.ts';
 import { partSums } from '../../../engine/dataset/rows/parts.ts';
 import { bufferOf, cellsOf, endedBy, limitsOf, run } from '../../core/run.ts';
-import { columnScales, momentBytes, momentsOf, spreadOf, tellOfScales } from '../../core/parallel/moments.ts';
+import {
+  columnScales,
+  momentBytes,
+  momentsOf,
+  spreadOf,
+  tellOfScales,
+} from '../../core/parallel/moments.ts';
 import { project } from '../project.ts';
 import type { SubspaceOptions } from './subspace.ts';
 import { atMostColumns, subspaceBytes, subspaceProgram } from './subspace.ts';

@@ -3,7 +3,11 @@
 //   dynamic                 the worst violators of optimality first, and only violators
 //   static, random, cyclic  the next variables of the schedule, violators or not: for comparison
 import { createPrng, type Prng } from '../../../base/prng.ts';
-import { createSchedule, type Schedule, type ScheduleKind } from '../../../engine/scheduler/schedule.ts';
+import {
+  createSchedule,
+  type Schedule,
+  type ScheduleKind,
+} from '../../../engine/scheduler/schedule.ts';
 import { call } from '../../core/parallel/call.ts';
 import { columnVectors, listOf, type Lane } from '../solvers/working-set/layout.ts';
 

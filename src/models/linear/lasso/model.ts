@@ -18,7 +18,13 @@ import { estimating } from '../shared/estimates.ts';
 import { evaluateLine, linearNumbers, spreadOfLabels, withInterval } from '../shared/numbers.ts';
 import { nothingToAudit, type Session, type TrainRequest } from '../../core/model.ts';
 import type { Solved } from './independent.ts';
-import { fact, factCells, result, resultCells, type LassoOptions } from '../solvers/working-set/layout.ts';
+import {
+  fact,
+  factCells,
+  result,
+  resultCells,
+  type LassoOptions,
+} from '../solvers/working-set/layout.ts';
 import { tensorAt } from '../../core/begin.ts';
 import { checkExposure } from '../../core/number-loss.ts';
 import { defineModel } from '../../core/define.ts';

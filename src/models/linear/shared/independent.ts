@@ -15,7 +15,12 @@ import {
 import type { RunResult } from '../../../engine/supervisor/host.ts';
 import { bufferOf, cellsOf, run } from '../../core/run.ts';
 import { auditMetrics, type Session, type TrainRequest } from '../../core/model.ts';
-import { path, results, type PhaseSchedule, type PhasesOptions } from '../solvers/scheduled-cd/layout.ts';
+import {
+  path,
+  results,
+  type PhaseSchedule,
+  type PhasesOptions,
+} from '../solvers/scheduled-cd/layout.ts';
 import { linearPhases } from '../solvers/scheduled-cd/program.ts';
 
 export const scheduleOption = {

@@ -6,7 +6,11 @@
 //                      2 bits a value (assembly/linear/standardize.ts). A block that they cannot restore is copied.
 import type { SampleBlock, Samples } from '../../../engine/dataset/dataset.ts';
 import { align } from '../../../engine/memory/address.ts';
-import { defineProgram, type Context, type PartitionWork } from '../../../engine/program/program.ts';
+import {
+  defineProgram,
+  type Context,
+  type PartitionWork,
+} from '../../../engine/program/program.ts';
 import { call } from '../../core/parallel/call.ts';
 import type { Session } from '../../core/model.ts';
 import { entriesOf, runHere } from '../../core/run.ts';

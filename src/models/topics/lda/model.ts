@@ -16,12 +16,7 @@ import { arenaEnd } from '../../../engine/memory/layout.ts';
 import { defineModel } from '../../core/define.ts';
 import type { Learnt } from '../../core/learnt.ts';
 import type { PageRequest } from '../../core/listings.ts';
-import {
-  auditMetrics,
-  type Session,
-  type Tensor,
-  type TrainedModel,
-} from '../../core/model.ts';
+import { auditMetrics, type Session, type Tensor, type TrainedModel } from '../../core/model.ts';
 import type { Metrics, Tried } from '../../core/options.ts';
 import type { Predictions } from '../../core/predictions.ts';
 import { bufferOf, hasEndedEarly, run } from '../../core/run.ts';

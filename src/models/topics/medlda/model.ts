@@ -32,12 +32,7 @@ import {
 } from '../lda/saved.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
 import { bufferOf, run } from '../../core/run.ts';
-import {
-  auditMetrics,
-  type Session,
-  type Tensor,
-  type TrainedModel,
-} from '../../core/model.ts';
+import { auditMetrics, type Session, type Tensor, type TrainedModel } from '../../core/model.ts';
 import { borrowed } from '../shared/placed.ts';
 import { pageOf, reportTopics } from '../shared/report/report.ts';
 import { countNames } from '../shared/filed-counts.ts';

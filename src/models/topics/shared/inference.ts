@@ -6,7 +6,11 @@ import { assert } from '../../../base/assert.ts';
 import { createPrng } from '../../../base/prng.ts';
 import { rangeOf } from '../../../base/ranges.ts';
 import type { Corpus, CorpusBlock } from '../../../engine/dataset/dataset.ts';
-import { defineProgram, type PartitionWork, type PushContext } from '../../../engine/program/program.ts';
+import {
+  defineProgram,
+  type PartitionWork,
+  type PushContext,
+} from '../../../engine/program/program.ts';
 import { sumsBytes } from '../../core/run.ts';
 import { openSampler, type Sampler } from './sampler.ts';
 import type { Sweeps } from './unseen.ts';

@@ -25,24 +25,11 @@ import { isMostlyZeros } from '../../core/parallel/rows.ts';
 import { binnedBytes } from '../bins.ts';
 import { findColumn } from '../../../engine/dataset/rows/columns.ts';
 import { exposuresOf } from '../../core/row-columns.ts';
-import {
-  joinValidation,
-  stopMetric,
-  stopByOption,
-  validationOption,
-} from '../../core/held-out.ts';
+import { joinValidation, stopMetric, stopByOption, validationOption } from '../../core/held-out.ts';
 import { checkShape } from '../../core/begin.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
 import { checkInterval, intervalOption, lossOptions } from '../../core/number-loss.ts';
-import {
-  byData,
-  choice,
-  flag,
-  integer,
-  number,
-  text,
-  type ValuesOf,
-} from '../../core/options.ts';
+import { byData, choice, flag, integer, number, text, type ValuesOf } from '../../core/options.ts';
 import { bufferOf, cellsOf, run } from '../../core/run.ts';
 import { evaluateTrees, predictTrees } from '../predict.ts';
 import { scoresAt } from '../score.ts';

@@ -1,7 +1,11 @@
 // Boosting (Friedman 2001) as a schedule: each round computes gradients and grows trees, until the loss of held-out
 // rows stops falling. All sums are of integers, so the model has the same bits on any number of threads and hosts.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { defineProgram, type ScheduleContext, type Setup } from '../../../engine/program/program.ts';
+import {
+  defineProgram,
+  type ScheduleContext,
+  type Setup,
+} from '../../../engine/program/program.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
 import { stepwise, type StepState } from '../../../engine/program/steps.ts';
 import type { Range } from '../../../base/ranges.ts';

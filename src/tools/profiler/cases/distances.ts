@@ -1,5 +1,9 @@
 // Timing cases for the kernels that compare rows with centres, points and atoms: see ../cases.ts.
-import { assignWorkBytes, descentWorkBytes, nearWorkBytes } from '../../../models/core/work-sizes.ts';
+import {
+  assignWorkBytes,
+  descentWorkBytes,
+  nearWorkBytes,
+} from '../../../models/core/work-sizes.ts';
 import type { Cases } from '../case.ts';
 
 /** Number of clusters, and of atoms in a dictionary. */

@@ -13,7 +13,13 @@ import { compareWith, dataFor, explained, open, openBench, sizesOf, trace } from
 import type { Bench, Call, Traced } from './bench.ts';
 import { chainsOf, type Chains } from './chains.ts';
 import type { Comparison } from './compare.ts';
-import { roundsOf, type Access, type Facts, type Outside, type Work } from '../../../engine/wasm/facts.ts';
+import {
+  roundsOf,
+  type Access,
+  type Facts,
+  type Outside,
+  type Work,
+} from '../../../engine/wasm/facts.ts';
 import { isTrap } from './fault.ts';
 import { growthOf } from './inputs.ts';
 import { lineShares, type Share } from './lines.ts';

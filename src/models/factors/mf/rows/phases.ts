@@ -1,5 +1,11 @@
 // The phases of als and ccd that workers carry out.
-import { onParts, runPhase, type Run, type Scheduler, type Walk } from '../../../core/parallel/parts.ts';
+import {
+  onParts,
+  runPhase,
+  type Run,
+  type Scheduler,
+  type Walk,
+} from '../../../core/parallel/parts.ts';
 import { choicePhases } from '../choices.ts';
 import { choiceBytes } from '../choice-sizes.ts';
 import { sizeOf } from '../layout.ts';

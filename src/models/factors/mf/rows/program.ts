@@ -17,7 +17,13 @@
 // over-relaxation, which still never raises the objective). With many ratings, the first passes (the pilot) use an
 // eighth of the users, and find good initial values at an eighth of the cost.
 import { defineProgram } from '../../../../engine/program/program.ts';
-import { everywhere, onParts, phased, type Scheduler, type Walk } from '../../../core/parallel/parts.ts';
+import {
+  everywhere,
+  onParts,
+  phased,
+  type Scheduler,
+  type Walk,
+} from '../../../core/parallel/parts.ts';
 import { learnChoices } from '../choices.ts';
 import {
   lambdaFor,

@@ -7,7 +7,12 @@ import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { directoryBytes } from '../../../../engine/dataset/rows/blocks.ts';
 import { leasedRows } from '../../../../engine/dataset/rows/file-blocks.ts';
 import type { Parts } from '../../../../engine/program/pass-state.ts';
-import type { BufferSpec, Context, ScheduleContext, Setup } from '../../../../engine/program/program.ts';
+import type {
+  BufferSpec,
+  Context,
+  ScheduleContext,
+  Setup,
+} from '../../../../engine/program/program.ts';
 import type { StepState } from '../../../../engine/program/steps.ts';
 import type { ClassWeights } from '../../shared/class-weights.ts';
 import { resultsIn } from '../../shared/results.ts';

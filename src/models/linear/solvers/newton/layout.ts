@@ -1,7 +1,12 @@
 // Shapes and shared buffers of the solver of binary logistic regression.
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { directoryBytes } from '../../../../engine/dataset/rows/blocks.ts';
-import type { BufferSpec, Context, ScheduleContext, Setup } from '../../../../engine/program/program.ts';
+import type {
+  BufferSpec,
+  Context,
+  ScheduleContext,
+  Setup,
+} from '../../../../engine/program/program.ts';
 import type { StepState } from '../../../../engine/program/steps.ts';
 import { blockBytes } from '../../shared/block.ts';
 import type { ScheduleKind } from '../../../../engine/scheduler/schedule.ts';

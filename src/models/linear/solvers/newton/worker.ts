@@ -8,7 +8,11 @@ import type { RowArguments } from '../../../core/parallel/map-rows.ts';
 import { drawOrder } from '../../../core/parallel/orders.ts';
 import { carryOut } from '../../../core/parallel/phases.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
-import { openRowReader, visitRows, type RowReader } from '../../../../engine/dataset/rows/blocks.ts';
+import {
+  openRowReader,
+  visitRows,
+  type RowReader,
+} from '../../../../engine/dataset/rows/blocks.ts';
 import { partitionRows, storageCode, unpackBytes, weightsAt } from '../../../core/parallel/rows.ts';
 import { openCycles, turnCycles } from './cycles.ts';
 import { pick, takeNumbers, takeSteps } from './picks.ts';

@@ -9,8 +9,15 @@
 // Standardizing is implicit too: the stored columns never change. This file solves for one λ; path.ts has the whole
 // run.
 import { createPrng } from '../../../../base/prng.ts';
-import { createCorrelations, type Correlations } from '../../../../engine/scheduler/correlations.ts';
-import { createSchedule, type Phase, type Schedule } from '../../../../engine/scheduler/schedule.ts';
+import {
+  createCorrelations,
+  type Correlations,
+} from '../../../../engine/scheduler/correlations.ts';
+import {
+  createSchedule,
+  type Phase,
+  type Schedule,
+} from '../../../../engine/scheduler/schedule.ts';
 import { auditPairs } from './audit.ts';
 import { certify } from './certificate.ts';
 import type { Flow } from './flow.ts';

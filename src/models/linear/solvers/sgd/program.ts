@@ -13,7 +13,11 @@
 import { assert } from '../../../../base/assert.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { softmaxWorkBytes } from '../../../core/work-sizes.ts';
-import { defineProgram, type PartitionWork, type PushContext } from '../../../../engine/program/program.ts';
+import {
+  defineProgram,
+  type PartitionWork,
+  type PushContext,
+} from '../../../../engine/program/program.ts';
 import { openBatches, type Batch } from '../../../../engine/dataset/rows/batches.ts';
 import type { Execution } from '../../../core/model.ts';
 import { partitionRows, storageCode, unpackBytes } from '../../../core/parallel/rows.ts';

@@ -2,7 +2,11 @@
 // kernels in assembly/models/: softmax-dual.ts and softmax-certificate.ts for the ascent, softmax64.ts for the descent.
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import type { Context, PushContext } from '../../../../engine/program/program.ts';
-import { openRowReader, visitRows, type RowReader } from '../../../../engine/dataset/rows/blocks.ts';
+import {
+  openRowReader,
+  visitRows,
+  type RowReader,
+} from '../../../../engine/dataset/rows/blocks.ts';
 import { carryOut } from '../../../core/parallel/phases.ts';
 import { partitionRows, storageCode, unpackBytes, weightsAt } from '../../../core/parallel/rows.ts';
 import {

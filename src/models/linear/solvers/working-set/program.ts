@@ -11,7 +11,11 @@
 // result has the same bits for any number of workers.
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { walkPasses } from '../../../../engine/program/passes.ts';
-import { defineProgram, type PushContext, type ScheduleContext } from '../../../../engine/program/program.ts';
+import {
+  defineProgram,
+  type PushContext,
+  type ScheduleContext,
+} from '../../../../engine/program/program.ts';
 import { stepwise, type StepState } from '../../../../engine/program/steps.ts';
 import type { Stepping } from '../../../core/parallel/phases.ts';
 import { gramScratchBytes } from '../../shared/gram.ts';
