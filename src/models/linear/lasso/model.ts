@@ -45,7 +45,8 @@ import { bufferBytes, type Sketched } from '../../core/needs.ts';
 import { filedBytes, writtenBytes } from '../solvers/working-set/filed.ts';
 import { refuseWeights } from '../shared/independent.ts';
 import { lassoSolve } from '../solvers/working-set/program.ts';
-import { canShareColumns, haveSharedColumns, solveShared } from './shared.ts';
+import { canShardLasso, chooseLassoSolver } from '../solvers/choose.ts';
+import { solveShared } from './shared.ts';
 import { lossesNeed } from '../solvers/newton/solve.ts';
 
 const defaultTolerance = 1e-6;
@@ -154,7 +155,9 @@ async function solveJointly(
   options: LassoOptions,
 ): Promise<Solved> {
   const { data, seed, audit } = request;
-  if (haveSharedColumns(session, data, options)) return solveShared(session, request, options);
+  if (chooseLassoSolver(session, data, options) === 'newton') {
+return solveShared(session, request, options);
+}
   if (audit) session.warn(nothingToAudit);
   const partitions = partitionsOf(session.world, request);
   const done = await run(session, lassoSolve, { data, seed, audit, options, partitions });
@@ -282,7 +285,7 @@ function needs(sketched: Sketched, given: LassoValues & { loss?: string }): numb
   if (loss !== 'squared' || updates === 'independent') return 0;
   const limits = { tolerance: defaultTolerance, passes: passesMax };
   const options = solverOptions(withFolds(given, data), limits);
-  if (canShareColumns(hosts, data, options)) return lossesNeed(sketched, options);
+  if (canShardLasso(hosts, data, options)) return lossesNeed(sketched, options);
   const partitions = columnPartitions(data);
   const buffers = bufferBytes(lassoSolve, { data, threads }, { options, partitions });
   if (data.spill !== undefined) {

@@ -2,34 +2,14 @@
 // solver for smooth losses (../solvers/newton/program.ts) with the squared loss. On one host, ../solvers/working-set/program.ts is faster.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
-import { canSpread } from '../solvers/newton/layout.ts';
 import { losses } from '../solvers/newton/losses.ts';
 import { solveLosses } from '../solvers/newton/solve.ts';
 import { firstLine, spreadOfLabels } from '../shared/numbers.ts';
-import { areShared, hostsOf, wasSpread } from '../shared/several-hosts.ts';
 import type { Solved } from './independent.ts';
 import type { LassoOptions } from '../solvers/working-set/layout.ts';
 
 /** The squared loss, expressed as Huber's loss with δ = ∞ (assembly/logistic/losses.ts). */
 const squares = { code: losses.huber, shape: Infinity };
-
-/**
- * True if the vectors can be split across the hosts. Folds, scaled columns and other schedules need the whole vectors
- * on every host.
- */
-export function canShareColumns(
-  hosts: number,
-  data: Samples,
-  { folds, standardize, schedule }: LassoOptions,
-): boolean {
-  const isPlain = folds === 0 && !standardize && schedule === 'dynamic';
-  return isPlain && areShared(hosts, data) && canSpread(data);
-}
-
-/** True if the vectors are split across the hosts. A resumed job keeps the solver that wrote its checkpoint. */
-export function haveSharedColumns(session: Session, data: Samples, options: LassoOptions): boolean {
-  return wasSpread(session) ?? canShareColumns(hostsOf(session), data, options);
-}
 
 export async function solveShared(
   session: Session,

@@ -25,7 +25,8 @@ import { correlatedMax, results, type MlrBatchOptions } from '../solvers/softmax
 import { mlrBatch } from '../solvers/softmax-batch/program.ts';
 import { lossesNeed, solveLosses } from '../solvers/newton/solve.ts';
 import { canSpread, fewLanes } from '../solvers/newton/layout.ts';
-import { haveSharedVectors, oneHostFor } from '../shared/several-hosts.ts';
+import { chooseSoftmaxSolver } from '../solvers/choose.ts';
+import { oneHostFor } from '../shared/several-hosts.ts';
 import { bufferBytes } from '../../core/needs.ts';
 import { momentBytes } from '../../core/parallel/moments.ts';
 import { rowsHere } from '../../core/parallel/rows.ts';
@@ -131,12 +132,9 @@ async function solveBatch(session: Session, request: Request): Promise<Solved> {
     const rule = '--solver batch needs --lambda > 0';
     throw new SystemError('ERR_CONFIG', `${rule}, got ${lambda}: use --solver sgd for no penalty`);
   }
-  const isAuto = request.options.method === 'auto';
-  // A two-class checkpoint that an earlier release wrote with `mlrBatch` resumes with that solver.
-  const isLogistic = haveOdds(data) && session.keeping?.next?.program !== mlrBatch.name;
-  if (isAuto && (isLogistic || (await haveSharedVectors(session, data, lambda)))) {
-    return solveLogistic(session, request);
-  }
+  const isBinary = haveOdds(data);
+  const solver = await chooseSoftmaxSolver(session, data, { ...request.options, isBinary });
+  if (solver === 'newton') return solveLogistic(session, request);
   if (audit) session.warn(nothingToAudit);
   const { tolerance = defaultTolerance, passes = batchPasses } = request;
   const lanes = request.partitions ?? batchLanes;

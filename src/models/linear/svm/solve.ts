@@ -10,7 +10,7 @@ import { momentBytes } from '../../core/parallel/moments.ts';
 import { blocksTogether } from '../solvers/dual-svm/ascent.ts';
 import { results, type MarginOptions } from '../solvers/dual-svm/layout.ts';
 import { marginSolve } from '../solvers/dual-svm/program.ts';
-import { haveSharedVectors } from '../shared/several-hosts.ts';
+import { chooseSvmSolver } from '../solvers/choose.ts';
 
 /** A tighter tolerance changes held-out scores by only about 0.1 %, measured on a9a and on generated data. */
 export const defaultTolerance = 1e-3;
@@ -46,9 +46,7 @@ export function marginNeeds(
 
 export async function solveMargin(session: Session, asked: Asked, own: Own) {
   const { data, seed, audit, tolerance = defaultTolerance, passes = defaultPasses } = asked;
-  // Only several hosts take this path. A single host uses dual ascent, which needs half the time and half the memory.
-  // Passing its weights from host to host does not work: with rows in that order it needs many times the passes.
-  if (own.squared && (await haveSharedVectors(session, data, own.lambda))) {
+  if ((await chooseSvmSolver(session, data, own)) === 'newton') {
     const { solveSquares } = await import('./squares.ts');
     return solveSquares(session, { ...asked, tolerance, passes }, own);
   }
