@@ -91,7 +91,7 @@ type Given = { readonly host: number; readonly step: number };
 function stepLayer(working: Working, l: number, given: readonly Given[]): void {
   const { ctx, crew } = working;
   const { kernels, options, state, arena } = ctx;
-  const { net, factors, lambda, turns } = options;
+  const { net, factors, lambda, turns, learningRate } = options;
   const layer = net.layers[l]!;
   const { inputs, units, rowBytes: own } = layer;
   const xBytes = sampleBytes(net, layer.from);
@@ -154,7 +154,7 @@ function stepLayer(working: Working, l: number, given: readonly Given[]): void {
   const running = weights + (inputs + 2) * own;
   for (const { groups, changes } of present) {
     kernels.bytes_zero(2 * own, changes);
-    addRunning(kernels, groups, { running, crews: turns.active, to: changes });
+    addRunning(kernels, groups, { running, crews: turns.active, to: changes, learningRate });
   }
   for (const { changes } of present) kernels.f32_add(own / 2, changes, running);
 }

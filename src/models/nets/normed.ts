@@ -13,6 +13,8 @@ export type Groups = {
 
 /** Momentum of the running mean and variance: the weight of the current step. */
 const fresh = 0.1;
+/** Below this learning rate the momentum falls with it, so that a step of size zero changes no prediction. */
+const learningRateMin = 1e-5;
 
 /** to ← the gradients of the shifts β and gains γ, summed over the groups. */
 export function addGains(
@@ -33,9 +35,9 @@ export function addGains(
 export function addRunning(
   kernels: Kernels,
   { moments, groups, values, rowBytes }: Groups,
-  { running, crews, to }: { running: number; crews: number; to: number },
+  { running, crews, to, learningRate }: Record<'running' | 'crews' | 'to' | 'learningRate', number>,
 ): void {
-  const share = fresh / crews;
+  const share = (fresh * Math.min(1, learningRate / learningRateMin)) / crews;
   const whole = values > groups ? values / (values - groups) : 1;
   kernels.f32_axpy(rowBytes / 2, -share, running, to);
   for (let group = 0; group < groups; group++) {

@@ -121,7 +121,8 @@ function stepNormed(working: Working, { count }: Batch, change: Change, l: numbe
   const table = ctx.table(tableOf(l));
   const running = table.at + (inputs + 2) * rowBytes;
   const to = options.inPlace ? running : table.incRange(inputs + 2, 2);
-  addRunning(kernels, given, { running, crews: options.turns.active, to });
+  const { learningRate, turns } = options;
+  addRunning(kernels, given, { running, crews: turns.active, to, learningRate });
 }
 
 /** Updates the weights of a user's kernel by the gradients of all groups, added in their order. */
