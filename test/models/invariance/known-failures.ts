@@ -129,7 +129,7 @@ export const knownFailures: readonly {
     ],
   },
   {
-    reason: 'a warm start on several hosts ends with a larger loss than on one',
+    reason: 'on sorted rows the network ends with a larger loss than the plain run',
     cells: [
       'dnn multiclass table --held-out 0.2 --stop-by accuracy: hosts 1, threads 1, sorted',
       'dnn regression table --loss huber: hosts 3, threads 1, checkpoint, warmStart, sorted',
