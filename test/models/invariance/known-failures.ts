@@ -125,7 +125,6 @@ export const knownFailures: readonly {
       'nmf unsupervised mixed: weights × 0.001 give a model as good',
       'nmf unsupervised mixed: weights × 1000 give a model as good',
       'nmf unsupervised sparse: weight 2 equals the row twice',
-      'pca unsupervised table --whiten: weight 2 equals the row twice',
     ],
   },
   {
