@@ -38,6 +38,9 @@ export type Axes = {
 /** `columns`: the batch's column for each column of the saved model. */
 export type Remapping = { readonly data: Samples; readonly columns: Int32Array };
 
+export const hasSharedLayers = ({ tensors = {} }: Axes): boolean =>
+  Object.values(tensors).some(({ masksAbsent }) => masksAbsent);
+
 /** Strides of a tensor around one axis: the cell [o, i, k] is at (o · length + i) · inner + k. */
 export function splitShape(shape: readonly number[], axis: number) {
   const multiply = (sizes: readonly number[]) => sizes.reduce((all, size) => all * size, 1);

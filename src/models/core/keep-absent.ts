@@ -1,9 +1,17 @@
 // After a warm start, restores the parameters of the columns and classes that the batch lacks. The batch says nothing
 // about them, but a penalty shrinks the former to 0, and a classifier learns never to predict the latter.
+import { leastOf, sumOf } from '../../base/lists.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { momentsOf } from './parallel/moments.ts';
-import { findTensor, splitShape, viewFloats, type Axes, type TensorAxes } from './axes.ts';
+import {
+  findTensor,
+  splitShape,
+  viewFloats,
+  type Axes,
+  type TensorAxes,
+  hasSharedLayers,
+} from './axes.ts';
 import type { Session, Tensor, TrainedModel } from './model.ts';
 import { placed } from './row-columns.ts';
 
@@ -84,27 +92,49 @@ export function maskAbsentClasses(
   return { ...from, tensors };
 }
 
+type ClassTensor = ReturnType<typeof splitShape> & { readonly before: Float32Array };
+
+/** Calls `visit` with the index of class 0 in each line along the class axis. Classes are `inner` apart. */
+function visitLines({ outer, length, inner }: ClassTensor, visit: (first: number) => void): void {
+  for (let line = 0; line < outer * inner; line++) {
+    visit(Math.floor(line / inner) * length * inner + (line % inner));
+  }
+}
+
+/** The squared distance between the saved parameters of two classes. */
+function measureDistance(tensors: readonly ClassTensor[], a: number, b: number): number {
+  let sum = 0;
+  for (const tensor of tensors) {
+    const { before, inner } = tensor;
+    visitLines(tensor, (at) => (sum += (before[at + a * inner]! - before[at + b * inner]!) ** 2));
+  }
+  return sum;
+}
+
 /**
- * Restores the classes without rows. The batch determines only the differences among its own classes, so these are
- * shifted together until the mean of the saved ones is as before. `rows`: by class. `known`: number of saved classes.
+ * Restores the classes without rows. The batch determines only the differences among its own classes, so each absent
+ * class moves with the present class that was nearest to it: the boundary between the two stays where it was. In a
+ * network the boundaries move with the hidden layers anyway, and it follows the mean of the present classes.
+ * `rows`: by class. `known`: number of saved classes.
  */
 export function keepAbsentClasses(
   arena: Arena,
   update: Update,
   { rows, known, axes }: { rows: readonly number[]; known: number; axes: Axes },
 ): void {
-  if (!rows.includes(0)) return;
-  const anchors = [...rows.keys()].filter((k) => k < known && rows[k]! > 0);
-  for (const pair of pairTensors(arena, update, axes, (tensor) => tensor.class)) {
-    const { before, after, outer, length, inner } = pair;
-    for (let line = 0; line < outer * inner; line++) {
-      const first = Math.floor(line / inner) * length * inner + (line % inner);
-      let shift = 0;
-      for (const k of anchors) shift += after[first + k * inner]! - before[first + k * inner]!;
-      shift /= anchors.length || 1;
-      for (let k = 0, at = first; k < length; k++, at += inner) {
-        after[at] = rows[k] === 0 ? before[at]! : after[at]! - shift;
-      }
+  const tensors = [...pairTensors(arena, update, axes, (tensor) => tensor.class)];
+  const present = [...rows.keys()].filter((k) => k < known && rows[k]! > 0);
+  for (const absent of [...rows.keys()].filter((k) => rows[k] === 0)) {
+    const distances = present.map((k) => measureDistance(tensors, absent, k));
+    const least = leastOf(distances, Number);
+    const anchors = present.filter((_, i) => hasSharedLayers(axes) || distances[i] === least);
+    for (const tensor of tensors) {
+      const { before, after, inner } = tensor;
+      visitLines(tensor, (first) => {
+        const moved = sumOf(anchors, (k) => after[first + k * inner]! - before[first + k * inner]!);
+        const at = first + absent * inner;
+        after[at] = before[at]! + moved / (anchors.length || 1);
+      });
     }
   }
 }

@@ -1,9 +1,10 @@
 // The warm start of a model of samples, the same for all models: `defineModel` calls it around the training.
 //
 //   saved model ──▶ extended to the batch ──▶ training ──▶ absent columns and classes restored
+import { someOf } from '../../base/lists.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Seen } from '../explain/fields.ts';
-import type { Axes } from './axes.ts';
+import { hasSharedLayers, type Axes } from './axes.ts';
 import { extendModel, findColumnPlaces } from './extend-model.ts';
 import { keepAbsentClasses, keepAbsentColumns, maskAbsentClasses } from './keep-absent.ts';
 import { rowsOfClasses } from './label-values.ts';
@@ -69,6 +70,13 @@ function leaveUnchanged(
   return { trained, objective: NaN, metrics: {}, ...limits, ...run };
 }
 
+/** Hidden layers serve all classes, so training them on some classes harms the others. */
+function warnOfAbsentClasses({ warn }: Session, axes: Axes, absent: readonly string[]): void {
+  if (absent.length === 0 || !hasSharedLayers(axes)) return;
+  const rule = `warm start: the batch has no row of ${someOf(absent.map((name) => `"${name}"`))}`;
+  warn(`${rule}, and a network then confuses classes; add some earlier rows of every class`);
+}
+
 /** Prepares a training from `request.from`. @throws ERR_CONFIG if the model cannot be extended to the batch */
 export async function openWarmStart(
   session: Session,
@@ -92,6 +100,8 @@ export async function openWarmStart(
   const present = data.classes.filter((_, k) => rows[k]! > 0);
   const isIdle =
     present.length === 1 && data.classes.length === classes.length && !axes.learnsFromOneClass;
+  const absent = data.classes.filter((_, k) => rows[k] === 0);
+  if (!isIdle) warnOfAbsentClasses(session, axes, absent);
   const { seen: _, ...unmeasured } = from.facts;
   const same = data.columns === features ? from : { ...from, facts: unmeasured };
   return {

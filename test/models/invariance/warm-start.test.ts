@@ -134,4 +134,15 @@ test('a forest that has all its trees says that it ignores the batch', async () 
   assert.equal([await countWarnings('--trees 20'), await countWarnings('--trees 21')], [1, 0]);
 });
 
+test('a network warns of a batch that lacks a class', async () => {
+  const net = variants.find(({ name }) => name === 'dnn multiclass table')!;
+  const rows = drawRows(net, { seed: 3 });
+  const countWarnings = async (batch: readonly Row[]) => {
+    const { warnings = [] } = (await update(net, batch)).updated;
+    return warnings.filter((text) => text.includes('"large"')).length;
+  };
+  const fewer = rows.filter(({ y }) => y !== 'large');
+  assert.equal([await countWarnings(fewer), await countWarnings(rows)], [1, 0]);
+});
+
 test.run();
