@@ -40,6 +40,8 @@ const onlyInNode = [
   'src/jobs/cluster.ts',
   'src/jobs/user-program.ts',
   'src/jobs/validation.ts',
+  'src/models/core/evaluate-hosts.ts',
+  'src/models/core/stream-rows.ts',
   'src/models/store/crew.ts',
   'src/models/store/parts.ts',
   'src/models/store/remote-model.ts',

@@ -144,8 +144,8 @@ test('small: a command loads the code of its own model alone', () => {
     files.filter((name) => others.test(name)),
     [],
   );
-  // All models have some 290.
-  assert.ok(files.length <= 115, `${files.length} files of models`);
+  // All models have some 350.
+  assert.ok(files.length <= 135, `${files.length} files of models`);
   assert.ok(modelFilesOf('train', '--help').length <= 15, 'help trains nothing');
 });
 
