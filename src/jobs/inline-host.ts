@@ -14,5 +14,8 @@ export const createInlineLoader: CreateTaskRunner = ({ memory, layout }, module)
   };
 };
 
-export const createInlineHost = (options: HostOptions, memory?: WebAssembly.Memory): JobHost =>
-  createThreadlessHost(options, createInlineLoader, memory);
+export const createInlineHost = (
+  options: HostOptions,
+  memory?: WebAssembly.Memory,
+  module?: WebAssembly.Module,
+): JobHost => createThreadlessHost(options, createInlineLoader, memory, module);

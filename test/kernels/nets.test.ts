@@ -417,7 +417,7 @@ onEveryBuild('running moments: variances are those of all rows, not of a group',
   );
   const running = lab.output(Float32Array.of(1, 1, 1, 1, 2, 2, 2, 2));
   const groups = { moments, groups: 2, values: 8, rowBytes: 16 };
-  addRunning(lab.kernels, groups, { running, crews: 1, to: running });
+  addRunning(lab.kernels, groups, { running, learningRate: 1, crews: 1, to: running });
   lab.check('running');
   const wanted = [1.1, 1.3, 1.3, 1.3, 2.6, 2.4, 2.4, 2.4];
   allClose(lab.f32(running, 8), wanted, 1e-6, 'running moments');

@@ -7,7 +7,8 @@ import {
   type Interval,
 } from '../../data/offsets/fit.ts';
 import type { SamplesOptions } from '../../data/load/sample-options.ts';
-import { listOffsets, type ColumnOffset } from '../../data/offsets/saved.ts';
+import { listOffsets } from '../../data/offsets/saved.ts';
+import { type ColumnOffset } from '../../engine/dataset/dataset.ts';
 import { openCells, rowsOf, type Numbers } from './matrix.ts';
 
 /** The range of a column, or of its values that are not outliers, if it needs an offset. */

@@ -1,10 +1,9 @@
 // Checks the matrices of callers, dense and sparse, and copies them into the arena.
 import { configError } from '../../base/errors.ts';
-import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
+import type { SampleBlock, Samples, ColumnOffset } from '../../engine/dataset/dataset.ts';
 import { align } from '../../engine/memory/address.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { placeExactLabels } from '../../data/exact-labels.ts';
-import type { ColumnOffset } from '../../data/offsets/saved.ts';
 import { upTo } from '../../base/lists.ts';
 
 /** n rows of d numbers. */

@@ -5,7 +5,7 @@ import { isNumbers, type Row } from '../../models/anywhere/cells.ts';
 import { openModel, type Ranged, type RowModel } from '../../models/anywhere/row-model.ts';
 import { assert } from '../../base/assert.ts';
 import { configError, SystemError } from '../../base/errors.ts';
-import type { Labelling, Samples } from '../../engine/dataset/dataset.ts';
+import { type Labelling, type Samples, type ColumnOffset } from '../../engine/dataset/dataset.ts';
 import { predictsDates, type Schema } from '../../engine/dataset/schema.ts';
 import { evaluateModel, predictRows, type Evaluation } from '../../models/core/evaluate.ts';
 import type { Model, Session, TrainedModel } from '../../models/core/model.ts';
@@ -21,7 +21,7 @@ import type { Numbers } from './matrix.ts';
 import { isEmpty, isRows } from './rows.ts';
 import { checkOf, type RowChecks } from './strict.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
-import { listOffsets, restoreIntercept, type ColumnOffset } from '../../data/offsets/saved.ts';
+import { listOffsets, restoreIntercept } from '../../data/offsets/saved.ts';
 
 /** Copies predictions of all rows out of the host's memory. */
 type Read<T> = (found: Predictions) => T[] | Promise<T[]>;

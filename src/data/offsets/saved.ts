@@ -1,8 +1,7 @@
 // The column offsets of a training set or a saved model. A model's parameters refer to the columns minus their offsets.
 // A table has the offsets in its schema, as `offset` of a feature. Data without a schema has `columnOffsets`.
+import type { ColumnOffset } from '../../engine/dataset/dataset.ts';
 import type { Schema } from '../../engine/dataset/schema.ts';
-
-export type ColumnOffset = { readonly column: number; readonly offset: number };
 
 /** A training set, its preprocessing, or the facts of a model. */
 export type WithOffsets = {

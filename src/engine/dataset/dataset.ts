@@ -15,7 +15,9 @@ import type { LoadedPart } from './rows/loaded.ts';
 import type { Schema } from './schema.ts';
 import type { SpillFile } from './spill/places.ts';
 import { upTo } from '../../base/lists.ts';
-import type { ColumnOffset } from '../../data/offsets/saved.ts';
+
+/** A number that is subtracted from a column before its values are rounded to f32. */
+export type ColumnOffset = { readonly column: number; readonly offset: number };
 
 export type Storage = 'u8' | 'f32' | 'csr';
 

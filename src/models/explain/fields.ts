@@ -1,9 +1,8 @@
 // Columns of a file, called fields, for explanations. A field may be several columns of the data, one per category.
-import type { ImageShape } from '../../engine/dataset/dataset.ts';
+import type { ImageShape, ColumnOffset } from '../../engine/dataset/dataset.ts';
 import { dayText } from '../../base/day-text.ts';
 import { months } from '../../data/table/parts.ts';
 import type { FeatureColumn, Schema } from '../../engine/dataset/schema.ts';
-import type { ColumnOffset } from '../../data/offsets/saved.ts';
 
 /** Statistics from the training of a linear model, for the regression target or for one class. */
 export type Estimate = {

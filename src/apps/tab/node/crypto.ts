@@ -1,8 +1,7 @@
-import type { Hash } from 'node:crypto';
 import { sha256 } from '@noble/hashes/sha2.js';
 
 type Hashing = {
-  update(bytes: Parameters<Hash['update']>[0]): Hashing;
+  update(bytes: string | Uint8Array): Hashing;
   digest(as: 'hex' | 'base64'): string;
 };
 
@@ -11,7 +10,7 @@ export function createHash(_: 'sha256'): Hashing {
   const hash = sha256.create();
   const hashing: Hashing = {
     update(bytes) {
-      hash.update(typeof bytes === 'string' ? Buffer.from(bytes) : (bytes as Uint8Array));
+      hash.update(typeof bytes === 'string' ? Buffer.from(bytes) : bytes);
       return hashing;
     },
     digest: (as) => Buffer.from(hash.digest()).toString(as),

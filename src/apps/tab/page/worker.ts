@@ -2,9 +2,9 @@
 import type { Answer, Task } from './messages.ts';
 import { learnFrom } from './train.ts';
 
-const tell = (answer: Answer) => self.postMessage(answer);
+const tell = (answer: Answer) => globalThis.postMessage(answer);
 
-self.addEventListener('message', ({ data }: MessageEvent<Task>) => {
+globalThis.addEventListener('message', ({ data }: MessageEvent<Task>) => {
   learnFrom(data, tell).then(
     (outcome) => tell({ kind: 'done', outcome }),
     (error: Error) => tell({ kind: 'failed', message: error.message }),

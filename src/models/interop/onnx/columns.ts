@@ -23,7 +23,8 @@ import {
 import { partOfDate } from './dates.ts';
 import { tensor } from './file.ts';
 import { types, type Graph } from './graph.ts';
-import { listOffsets, type ColumnOffset } from '../../../data/offsets/saved.ts';
+import { listOffsets } from '../../../data/offsets/saved.ts';
+import { type ColumnOffset } from '../../../engine/dataset/dataset.ts';
 
 export type ColumnFacts = {
   readonly features: number;

@@ -156,8 +156,8 @@ async function solveJointly(
 ): Promise<Solved> {
   const { data, seed, audit } = request;
   if (chooseLassoSolver(session, data, options) === 'newton') {
-return solveShared(session, request, options);
-}
+    return solveShared(session, request, options);
+  }
   if (audit) session.warn(nothingToAudit);
   const partitions = partitionsOf(session.world, request);
   const done = await run(session, lassoSolve, { data, seed, audit, options, partitions });
